@@ -116,11 +116,11 @@ void WriteAll(int file, const std::string& text) {
   }
 }
 
-// The child process keeps its page and its pipe here, so that OnCheckFailed can report a crash.
+// The child process keeps its page and its pipe here, so that OnCheckFailedInPage can report a crash.
 const Page* current_page = nullptr;
 int output_fd = -1;
 
-void OnCheckFailed(std::string_view message) {
+void OnCheckFailedInPage(std::string_view message) {
   const Json failure = {{"property", kNoCrash.name}, {"sentence", kNoCrash.sentence}, {"detail", message}};
   WriteAll(output_fd, RunJson(*current_page, PictureOfRunUnderWay(), failure));
   std::_Exit(0);
@@ -129,7 +129,7 @@ void OnCheckFailed(std::string_view message) {
 [[noreturn]] void RunAndWrite(const Page& page, int file) {
   current_page = &page;
   output_fd = file;
-  SetCheckFailureHook(OnCheckFailed);
+  SetCheckFailureHook(OnCheckFailedInPage);
   RunExtras extras;
   extras.schedule = page.saved_run.schedule;
   extras.picture = true;

@@ -23,7 +23,7 @@ SweepPlan PlanOf(const Regression& regression) {
   return plan;
 }
 
-void Report(const Regression& regression, const std::string& verdict) {
+void ReportRegression(const Regression& regression, const std::string& verdict) {
   std::printf("%s\n  %s\n", regression.line.c_str(), verdict.c_str());
   std::fflush(stdout);
 }
@@ -45,12 +45,12 @@ bool NamesKnownPlant(const Regression& regression) {
 
 bool Prove(const Regression& regression) {
   if (!NamesKnownPlant(regression)) {
-    Report(regression, "UNPROVEN: it names no plant of sim/mutants");
+    ReportRegression(regression, "UNPROVEN: it names no plant of sim/mutants");
     return false;
   }
   const std::optional<SeedOutcome> failure = FailureWithPlant(regression, 1, 1);
-  Report(regression, failure ? "breaks \"" + failure->property + "\""
-                             : "UNPROVEN: it passes with its plant; run `scripts/renew-seeds`");
+  ReportRegression(regression, failure ? "breaks \"" + failure->property + "\""
+                                       : "UNPROVEN: it passes with its plant; run `scripts/renew-seeds`");
   return failure.has_value();
 }
 
@@ -123,17 +123,17 @@ bool RenewRegressions(const std::string& path, const std::vector<Regression>& re
     const auto seed = ProvingSeed(regression, jobs);
     if (!seed) {
       ++lost;
-      Report(regression, "NOT RENEWED: " + seed.error());
+      ReportRegression(regression, "NOT RENEWED: " + seed.error());
     } else if (*seed != regression.run.seed) {
       ++renewed;
       const std::string old_word = "seed=" + std::to_string(regression.run.seed);
       const std::string new_word = "seed=" + std::to_string(*seed);
       text.replace(text.find(old_word, text.find(regression.line)), old_word.size(), new_word);
       if (!(std::ofstream(path) << text << std::flush)) {
-        Report(regression, "cannot write " + path);
+        ReportRegression(regression, "cannot write " + path);
         return false;
       }
-      Report(regression, "now has " + new_word);
+      ReportRegression(regression, "now has " + new_word);
     }
   }
   std::printf("%zu regressions, %zu renewed, %zu not renewed\n", regressions.size(), renewed, lost);

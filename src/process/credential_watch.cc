@@ -79,7 +79,7 @@ std::vector<std::string> FilesOf(const Config& config) {
 
 // Makes the checks of a start. A misspelt `read_only` would otherwise let a login write, and a truncated file would
 // open the ports.
-std::expected<void, std::string> CheckReplacement(const Config& in_use, const Config& loaded) {
+std::expected<void, std::string> CheckReloadedConfig(const Config& in_use, const Config& loaded) {
   Config next = WithCredentialsOf(loaded, in_use);
   next.unknown_keys = loaded.unknown_keys;
   RETURN_IF_ERROR(ValidateAddresses(next));
@@ -132,7 +132,7 @@ std::expected<void, std::string> CredentialWatch::Shared::Reload() {
   RETURN_IF_ERROR(io::CheckNoWriter(FilesOf(before)));
   ASSIGN_OR_RETURN(const Config loaded, load());
   if (HaveSameCredentials(loaded, before)) return {};
-  RETURN_IF_ERROR(CheckReplacement(before, loaded));
+  RETURN_IF_ERROR(CheckReloadedConfig(before, loaded));
   Config next = WithCredentialsOf(loaded, before);
   server::AccessUpdate update{server::access::Logins(LoginsOf(next), LoginsOf(before)),
                               {next.raft.raft_secret, next.raft.raft_accepted_secrets},

@@ -3,10 +3,10 @@
 namespace metasrv::sim {
 namespace {
 
-constexpr FaultOption kRate = {"bucket_errors_ppm", "of the calls, for each kind of error",
-                               SometimesWide(150'000, 5'000, 120'000)};
-constexpr FaultOption kDelay = {"bucket_delay_max_ms", "of a stall, a late effect or a repetition", Between(50, 5000),
-                                1000};
+constexpr FaultOption kBucketErrorsRate = {"bucket_errors_ppm", "of the calls, for each kind of error",
+                                           SometimesWide(150'000, 5'000, 120'000)};
+constexpr FaultOption kBucketErrorsDelay = {"bucket_delay_max_ms", "of a stall, a late effect or a repetition",
+                                            Between(50, 5000), 1000};
 
 class BucketErrors final : public Fault {
  public:
@@ -14,8 +14,8 @@ class BucketErrors final : public Fault {
 
   void Start() override {
     tools_.Hit();
-    const std::uint32_t ppm = options_.faults.Ppm(kRate);
-    const Duration delay = options_.faults.Millis(kDelay);
+    const std::uint32_t ppm = options_.faults.Ppm(kBucketErrorsRate);
+    const Duration delay = options_.faults.Millis(kBucketErrorsDelay);
     cluster_.archive().bucket().SetFaults({.stall_ppm = ppm / 2,
                                            .stall_max = delay,
                                            .fail_ppm = ppm,
@@ -33,7 +33,7 @@ extern const FaultKind k_bucket_errors = {
     .name = "bucket_errors",
     .group = FaultGroup::kInFlight,
     .line = "calls to the archive's bucket fail, stall, lose their answer, take effect late or twice",
-    .options = {kRate, kDelay},
+    .options = {kBucketErrorsRate, kBucketErrorsDelay},
     .prepare = [](OptionDraws& /*draw*/, RunOptions& options) { options.archive = 1; },
     .make = Make<BucketErrors>,
 };

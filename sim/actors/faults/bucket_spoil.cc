@@ -22,7 +22,7 @@ class UploadCorruptionFault final : public Fault {
 
 // Often adds a full bucket. Like a merge, it makes the leader delete old objects and rely on newer ones, which may be
 // corrupt.
-void Prepare(OptionDraws& draw, RunOptions& options) {
+void PrepareBucketSpoil(OptionDraws& draw, RunOptions& options) {
   options.archive = 1;
   if (draw.Chance("bucket_spoil.full", 500'000)) options.faults.Set("bucket_full_every_ms", 1000);
 }
@@ -34,7 +34,7 @@ extern const FaultKind k_bucket_spoil = {
     .group = FaultGroup::kTriggered,
     .line = "the archive's storage acknowledges an upload, and stores it corrupt",
     .options = {PpmPerEvent("bucket_spoil_ppm", 30'000, 100'000, 400'000)},
-    .prepare = Prepare,
+    .prepare = PrepareBucketSpoil,
     .make = Make<UploadCorruptionFault>,
 };
 

@@ -3,9 +3,9 @@
 namespace metasrv::sim {
 namespace {
 
-constexpr FaultOption kRate = EveryMs("crash_in_stall_every_ms", 150'000, 500, 3000);
-constexpr FaultOption kMax = {"crash_in_stall_max_ms", "the longest stall before the power cut", OneOf(100, 500, 2500),
-                              500};
+constexpr FaultOption kCrashInStallRate = EveryMs("crash_in_stall_every_ms", 150'000, 500, 3000);
+constexpr FaultOption kCrashInStallMax = {"crash_in_stall_max_ms", "the longest stall before the power cut",
+                                          OneOf(100, 500, 2500), 500};
 
 class CrashInStall final : public Fault {
  public:
@@ -20,8 +20,8 @@ class CrashInStall final : public Fault {
     const std::uint64_t parts = tools_.Draw("parts", 0, 3);
     if (parts != 0) disk.SetStalled(true, io::DiskPart::kLog);
     if (parts <= 1) disk.SetStalled(true, io::DiskPart::kState);
-    const Duration span = tools_.DrawDuration("stall", tools_.Value(kMax));
-    tools_.Later(tools_.DrawDuration("flush", tools_.Value(kMax)), [this, node] {
+    const Duration span = tools_.DrawDuration("stall", tools_.Value(kCrashInStallMax));
+    tools_.Later(tools_.DrawDuration("flush", tools_.Value(kCrashInStallMax)), [this, node] {
       if (cluster_.Running(node) && !world_.Paused(node)) cluster_.Find(node)->TriggerSnapshot();
     });
     tools_.Later(span, [this, node, &disk] {
@@ -49,7 +49,7 @@ extern const FaultKind k_crash_in_stall = {
     .group = FaultGroup::kRecurring,
     .line =
         "a node's log, state or both stall; at any moment of that, it or all nodes lose their power and start again",
-    .options = {kRate, kMax},
+    .options = {kCrashInStallRate, kCrashInStallMax},
     .more_probes = {"crash_all_in_stall"},
     .themes = {Theme::kDisks},
     .make = Make<CrashInStall>,

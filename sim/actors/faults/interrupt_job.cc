@@ -3,7 +3,7 @@
 namespace metasrv::sim {
 namespace {
 
-constexpr FaultOption kRate = PpmPerEvent("interrupt_job_ppm", 250'000, 20'000, 500'000);
+constexpr FaultOption kInterruptJobRate = PpmPerEvent("interrupt_job_ppm", 250'000, 20'000, 500'000);
 constexpr FaultOption kLane = {"interrupt_job_lane", "the server::Lane whose jobs it follows", Between(1, 9)};
 // The minimum pause between two interruptions, so that the cluster still makes progress.
 constexpr Duration kJobPauseMin = Duration::Millis(500);
@@ -44,7 +44,7 @@ extern const FaultKind k_interrupt_job = {
     .line =
         "a background job takes long, and meanwhile its node goes down, stops, transfers leadership, takes a snapshot "
         "or is cut off",
-    .options = {kRate, kLane},
+    .options = {kInterruptJobRate, kLane},
     .themes = {Theme::kSnapshots},
     .make = Make<InterruptJob>,
 };

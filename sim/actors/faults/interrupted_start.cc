@@ -3,7 +3,8 @@
 namespace metasrv::sim {
 namespace {
 
-constexpr FaultOption kRate = {"interrupted_start_ppm", "of the attempts", Sometimes(400'000, 200'000, 800'000)};
+constexpr FaultOption kInterruptedStartRate = {"interrupted_start_ppm", "of the attempts",
+                                               Sometimes(400'000, 200'000, 800'000)};
 
 }  // namespace
 
@@ -13,8 +14,9 @@ extern const FaultKind k_interrupted_start = {
     .line =
         "one file system call of a start, an import or a takeover fails, or the process dies in it; the power may "
         "fail next, and the operator tries again",
-    .options = {kRate},
-    .shape = [](const FaultValues& values, io::Faults& world) { world.disk.interrupted_ppm = values.Ppm(kRate); },
+    .options = {kInterruptedStartRate},
+    .shape = [](const FaultValues& values,
+                io::Faults& world) { world.disk.interrupted_ppm = values.Ppm(kInterruptedStartRate); },
 };
 
 }  // namespace metasrv::sim

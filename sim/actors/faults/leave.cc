@@ -3,7 +3,7 @@
 namespace metasrv::sim {
 namespace {
 
-class Leave final : public Fault {
+class MemberLeaves final : public Fault {
  public:
   using Fault::Fault;
   void Strike() override {
@@ -27,7 +27,7 @@ extern const FaultKind k_leave = {
     .line = "somebody removes a node, and mostly lets it join again after a while",
     .options = {EveryMs("leave_every_ms", 250'000, 400, 4000)},
     .themes = {Theme::kMemberships, Theme::kLeaderships},
-    .make = Make<Leave>,
+    .make = Make<MemberLeaves>,
 };
 
 }  // namespace metasrv::sim

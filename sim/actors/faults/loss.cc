@@ -3,7 +3,7 @@
 namespace metasrv::sim {
 namespace {
 
-constexpr FaultOption kRate = {"loss_ppm", "of the messages", SometimesWide(500'000, 1000, 200'000)};
+constexpr FaultOption kLossRate = {"loss_ppm", "of the messages", SometimesWide(500'000, 1000, 200'000)};
 
 }  // namespace
 
@@ -11,8 +11,8 @@ extern const FaultKind k_loss = {
     .name = "loss",
     .group = FaultGroup::kInFlight,
     .line = "messages between nodes get lost; on connections, segments are retransmitted",
-    .options = {kRate},
-    .shape = [](const FaultValues& values, io::Faults& world) { world.network.loss_ppm = values.Ppm(kRate); },
+    .options = {kLossRate},
+    .shape = [](const FaultValues& values, io::Faults& world) { world.network.loss_ppm = values.Ppm(kLossRate); },
 };
 
 }  // namespace metasrv::sim

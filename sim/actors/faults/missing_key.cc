@@ -33,7 +33,7 @@ class MissingKey final : public Fault {
   std::optional<NodeId> keyless_;
 };
 
-void Prepare(OptionDraws& /*draw*/, RunOptions& options) {
+void PrepareMissingKey(OptionDraws& /*draw*/, RunOptions& options) {
   options.archive = 1;
   options.archive_keys = std::max<std::uint64_t>(options.archive_keys, 1);
 }
@@ -45,7 +45,7 @@ extern const FaultKind k_missing_key = {
     .group = FaultGroup::kRecurring,
     .line = "a node of an encrypted archive runs without the key until the faults end",
     .options = {EveryMs("missing_key_every_ms", 30'000, 300, 1000)},
-    .prepare = Prepare,
+    .prepare = PrepareMissingKey,
     .make = Make<MissingKey>,
 };
 

@@ -3,7 +3,7 @@
 namespace metasrv::sim {
 namespace {
 
-constexpr FaultOption kRate = {"reorder_ppm", "of the messages", SometimesWide(400'000, 1000, 300'000)};
+constexpr FaultOption kReorderRate = {"reorder_ppm", "of the messages", SometimesWide(400'000, 1000, 300'000)};
 
 }  // namespace
 
@@ -11,8 +11,8 @@ extern const FaultKind k_reorder = {
     .name = "reorder",
     .group = FaultGroup::kInFlight,
     .line = "messages between nodes overtake each other",
-    .options = {kRate},
-    .shape = [](const FaultValues& values, io::Faults& world) { world.network.reorder_ppm = values.Ppm(kRate); },
+    .options = {kReorderRate},
+    .shape = [](const FaultValues& values, io::Faults& world) { world.network.reorder_ppm = values.Ppm(kReorderRate); },
 };
 
 }  // namespace metasrv::sim

@@ -3,8 +3,8 @@
 namespace metasrv::sim {
 namespace {
 
-constexpr FaultOption kRate = {"tail_ppm", "of the messages", SometimesWide(400'000, 500, 50'000)};
-constexpr FaultOption kMax = {"tail_ms", "how much longer at most", Between(20, 800), 200};
+constexpr FaultOption kTailRate = {"tail_ppm", "of the messages", SometimesWide(400'000, 500, 50'000)};
+constexpr FaultOption kTailMax = {"tail_ms", "how much longer at most", Between(20, 800), 200};
 
 }  // namespace
 
@@ -12,11 +12,11 @@ extern const FaultKind k_tail = {
     .name = "tail",
     .group = FaultGroup::kInFlight,
     .line = "some messages between nodes take much longer than most",
-    .options = {kRate, kMax},
+    .options = {kTailRate, kTailMax},
     .shape =
         [](const FaultValues& values, io::Faults& world) {
-          world.network.tail_ppm = values.Ppm(kRate);
-          world.network.tail_max = values.Millis(kMax);
+          world.network.tail_ppm = values.Ppm(kTailRate);
+          world.network.tail_max = values.Millis(kTailMax);
         },
 };
 

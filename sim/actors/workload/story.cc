@@ -17,13 +17,13 @@ std::string Truncated(std::string text) {
   return text;
 }
 
-std::string Number(std::uint64_t number) { return std::to_string(number); }
+std::string Decimal(std::uint64_t number) { return std::to_string(number); }
 
 std::string EntryText(const meta::LogId& id) { return ToString(node::FromProto(id)); }
 
 std::string EntriesText(const pb::RaftAppendRequest& append) {
   const auto& entries = append.entries();
-  const std::string term = "term " + Number(append.term()) + ", committed " + Number(append.commit_end());
+  const std::string term = "term " + Decimal(append.term()) + ", committed " + Decimal(append.commit_end());
   if (entries.empty()) return "heartbeat: " + term;
   std::string text = "append: " + EntryText(entries.begin()->id());
   if (entries.size() > 1) text += " to " + EntryText(entries.rbegin()->id());
@@ -31,44 +31,44 @@ std::string EntriesText(const pb::RaftAppendRequest& append) {
   return text + (append.has_prev() ? " after " + EntryText(append.prev()) : "") + ", " + term;
 }
 
-std::string VoteText(const pb::RaftVoteRequest& vote) {
-  return std::string("vote: asks for one") + (vote.pre_vote() ? " on trial" : "") + ", term " + Number(vote.term()) +
+std::string StoryOfVote(const pb::RaftVoteRequest& vote) {
+  return std::string("vote: asks for one") + (vote.pre_vote() ? " on trial" : "") + ", term " + Decimal(vote.term()) +
          (vote.has_last() ? ", its log ends with " + EntryText(vote.last()) : ", its log is empty");
 }
 
-std::string VoteText(const pb::RaftVoteResponse& vote) {
+std::string StoryOfVote(const pb::RaftVoteResponse& vote) {
   return std::string("vote: ") + (vote.granted() ? "granted" : "refused") + (vote.pre_vote() ? " on trial" : "") +
-         ", term " + Number(vote.term());
+         ", term " + Decimal(vote.term());
 }
 
 std::string AnswerText(const pb::RaftAppendResponse& answer) {
-  return (answer.success() ? "answer: confirms " : "answer: does not fit, has at most ") + Number(answer.end()) +
-         " of the leader's entries, term " + Number(answer.term());
+  return (answer.success() ? "answer: confirms " : "answer: does not fit, has at most ") + Decimal(answer.end()) +
+         " of the leader's entries, term " + Decimal(answer.term());
 }
 
 std::string ReadText(const pb::RaftReadIndexResponse& read) {
-  return read.has_end() ? "read: needs " + Number(read.end()) + " entries applied" : "read: refused";
+  return read.has_end() ? "read: needs " + Decimal(read.end()) + " entries applied" : "read: refused";
 }
 
 std::string ChunkText(const pb::SnapshotChunk& chunk) {
-  return "snapshot: piece " + Number(chunk.number()) + (chunk.has_done() ? ", the last one" : "");
+  return "snapshot: piece " + Decimal(chunk.number()) + (chunk.has_done() ? ", the last one" : "");
 }
 
 std::string SnapshotAnswerText(const pb::SnapshotAck& answer) {
   if (answer.installed()) return "snapshot: installed, up to " + EntryText(answer.last());
   if (answer.refused()) return "snapshot: refused";
   if (answer.unknown()) return "snapshot: knows no such transfer";
-  return "snapshot: wants piece " + Number(answer.next());
+  return "snapshot: wants piece " + Decimal(answer.next());
 }
 
-std::string RecordText(const std::string& key, const meta::SeqV& record) {
-  return key + " has seq " + Number(record.seq());
+std::string StoryOfRecord(const std::string& key, const meta::SeqV& record) {
+  return key + " has seq " + Decimal(record.seq());
 }
 
 std::string MessageText(const pb::PeerMessage& message) {
   switch (message.body_case()) {
-    case pb::PeerMessage::kVoteRequest: return VoteText(message.vote_request());
-    case pb::PeerMessage::kVoteResponse: return VoteText(message.vote_response());
+    case pb::PeerMessage::kVoteRequest: return StoryOfVote(message.vote_request());
+    case pb::PeerMessage::kVoteResponse: return StoryOfVote(message.vote_response());
     case pb::PeerMessage::kAppendRequest: return EntriesText(message.append_request());
     case pb::PeerMessage::kAppendResponse: return AnswerText(message.append_response());
     case pb::PeerMessage::kReadIndexRequest: return "read: asks for the index to read at";
@@ -114,11 +114,12 @@ std::string DescribeResponse(const node::Outcome& result) {
 }
 
 std::string DescribeResponse(const ReadSeen& seen) {
-  std::string text = "from a state of " + Number(seen.applied_end.value()) + " entries";
-  for (const auto& [key, record] : seen.gets) text += ", " + (record ? RecordText(key, *record) : key + " is absent");
+  std::string text = "from a state of " + Decimal(seen.applied_end.value()) + " entries";
+  for (const auto& [key, record] : seen.gets)
+    text += ", " + (record ? StoryOfRecord(key, *record) : key + " is absent");
   for (const ReadSeen::List& list : seen.lists) {
     if (list.items.empty()) text += ", " + list.prefix + "* is empty";
-    for (const auto& [key, record] : list.items) text += ", " + RecordText(key, record);
+    for (const auto& [key, record] : list.items) text += ", " + StoryOfRecord(key, record);
   }
   return Truncated(std::move(text));
 }

@@ -27,7 +27,7 @@ constexpr std::array kStoreGauges = {"block_count",           "data_size",      
                                      "avg_block_size",        "avg_keys_per_block",  "read_block",
                                      "read_block_from_cache", "read_block_from_disk"};
 
-std::string Text(std::uint64_t number) { return std::to_string(number); }
+std::string Decimal(std::uint64_t number) { return std::to_string(number); }
 
 std::string AddressOf(const Json& node) {
   return node.at("endpoint").at("addr").get<std::string>() + ":" + node.at("endpoint").at("port").dump();
@@ -114,7 +114,7 @@ class Reporter {
     add("server_state_quarantined", 0);
     if (state_.last_seq < UINT32_MAX) add("server_last_seq", state_.last_seq);
     for (const auto& [id, matched] : raft_.replication) {
-      add("raft_replication_lag{to=\"" + Text(id.value()) + "\"}", history_.end().value() - EndOf(matched).value());
+      add("raft_replication_lag{to=\"" + Decimal(id.value()) + "\"}", history_.end().value() - EndOf(matched).value());
     }
     add("raft_network_snapshot_resumed_total", 0);
     for (const auto& [kind, count] : cluster_.EventsOf(machine_)) {
@@ -131,7 +131,7 @@ class Reporter {
     Values values = {{"/self", raft_.id.value()}, {"/versions", {}}};
     if (options_.logins == 0) values["/has_open_port"] = true;
     for (const NodeId id : raft_.membership.nodes) {
-      const std::string said = "/said/" + Text(id.value());
+      const std::string said = "/said/" + Decimal(id.value());
       if (Contains(cluster_.ids(), id) && !cluster_.StepOf(id)) values[said] = Json::array({"does not answer"});
       if (!Serves(id)) continue;
       values[said] = Json::array();
@@ -139,7 +139,7 @@ class Reporter {
     }
     const NodeSet voters = raft_.membership.Voters();
     if (!std::ranges::all_of(raft_.membership.nodes,
-                             [&](NodeId id) { return values.contains("/said/" + Text(id.value())); }))
+                             [&](NodeId id) { return values.contains("/said/" + Decimal(id.value())); }))
       return values;
     values["/quorum"] =
         QuorumFinding(static_cast<std::size_t>(std::ranges::count_if(voters, [this](NodeId id) { return Serves(id); })),
@@ -180,7 +180,7 @@ class Reporter {
                    {"/purged", ExpectedJson(raft_.purged)},
                    {"/last_seq", state_.last_seq}});
     for (const auto& [id, matched] : raft_.replication)
-      values["/replication/" + Text(id.value())] = ExpectedJson(matched);
+      values["/replication/" + Decimal(id.value())] = ExpectedJson(matched);
     return values;
   }
 
@@ -191,7 +191,8 @@ class Reporter {
 
   static Json QuorumFinding(std::size_t answering, std::size_t voters) {
     if (answering < voters && 2 * (answering - 1) <= voters) {
-      return "Only " + Text(answering) + " of " + Text(voters) + " voters answer: the next failure stops all writes.";
+      return "Only " + Decimal(answering) + " of " + Decimal(voters) +
+             " voters answer: the next failure stops all writes.";
     }
     return voters == 2 ? Json("With two voters, the failure of either stops all writes.") : Json();
   }
@@ -235,7 +236,7 @@ class Reporter {
 
   void AddMember(NodeId id, Values& values) const {
     const RaftStatus raft = cluster_.Find(id)->raft().status();
-    const std::string member = "/by_id/" + Text(id.value());
+    const std::string member = "/by_id/" + Decimal(id.value());
     const auto add = [&](const char* name, Json value) { values[member + "/report/" + name] = std::move(value); };
     values[member + "/silence"] = "";
     add("state", Role(raft));
@@ -246,7 +247,7 @@ class Reporter {
     add("applied", cluster_.ReadableEnd(id).value());
     add("quarantined", false);
     const ClusterId cluster = cluster_.Find(id)->raft().cluster();
-    add("cluster", Text(cluster.value()));
+    add("cluster", Decimal(cluster.value()));
     if (options_.logins == 1 || options_.logins == 2) add("open/client", {});
     Json voters = Json::array();
     for (const NodeId voter : raft.membership.Voters()) voters.push_back(voter.value());

@@ -43,7 +43,7 @@ Cursor CursorAt(const Head& head) {
 
 // Returns a cursor in the history of `next` that starts at the end of `old`. The new key's log thus begins where the
 // old key's log ends, and a reader with both keys misses no entry.
-Cursor CursorAtEndOf(const Head& old, const Cursor& next) { return {next.history, CursorAt(old).last, false}; }
+Cursor CursorAfterRekey(const Head& old, const Cursor& next) { return {next.history, CursorAt(old).last, false}; }
 
 // Retention keeps the newest merged object, so the log of a history can end before its oldest full backup. No restore
 // needs the entries in between. A node that has purged them therefore continues from that backup.
@@ -80,7 +80,7 @@ void LogShipper::AttachConfirmed(ClusterId cluster, const std::optional<Head>& h
     if (reason == Reason::kGap) return AttachAfterGap(*head, done);
     if (reason) return BeginAfterLoss(*head, head->tail().value(), done);
     if (head->history.key_id == context_.env.bucket.key_id()) return done(CursorAt(*head));
-    done(CursorAtEndOf(*head, NewHistory(cluster, head, Reason::kRekey)));
+    done(CursorAfterRekey(*head, NewHistory(cluster, head, Reason::kRekey)));
   });
 }
 
@@ -225,7 +225,7 @@ void LogShipper::AttachAfterGap(const Head& head, const Attached& done) {
       const bool has_one_key = head.history.key_id == key_id && furthest.history.key_id == key_id;
       const Cursor next = NewHistory(cluster, head, has_one_key ? head.history.reason : Reason::kRekey);
       if (furthest.history.key_id == key_id) return ShipAndAttach(CursorAt(furthest), next, done);
-      done(CursorAtEndOf(furthest, next));
+      done(CursorAfterRekey(furthest, next));
     });
   };
   context_.Run(

@@ -18,9 +18,9 @@ using Status = std::expected<void, json::ParseError>;
 
 constexpr std::size_t kExpireRowBytes = 1 + 2 * sizeof(std::uint64_t);
 
-Status Malformed() { return std::unexpected(json::ParseError{"a row is malformed"}); }
+Status MalformedRow() { return std::unexpected(json::ParseError{"a row is malformed"}); }
 
-Status Unknown(std::string_view what) {
+Status UnknownPart(std::string_view what) {
   return std::unexpected(
       json::ParseError{.reason = "a row has an unknown " + std::string(what) + std::string(json::kNeedsNewerRelease),
                        .is_unknown = true});
@@ -36,9 +36,9 @@ bool HasUnknownFields(const Message& message) {
 template <class Message>
 Status Parse(std::string_view value, Message& out) {
   if (!out.ParseFromArray(value.data(), static_cast<int>(value.size())) || out.ByteSizeLong() != value.size()) {
-    return Malformed();
+    return MalformedRow();
   }
-  return HasUnknownFields(out) ? Unknown("field") : Status();
+  return HasUnknownFields(out) ? UnknownPart("field") : Status();
 }
 
 template <class Line>
@@ -49,13 +49,13 @@ Line& Reused(Record& record) {
 
 Status ReadRecord(std::string_view key, std::string_view value, KvLine& line) {
   line.key = sm::KeyOfRecordRow(key);
-  if (!IsUtf8(line.key)) return Malformed();
+  if (!IsUtf8(line.key)) return MalformedRow();
   const Status parsed = Parse(value, line.record);
-  return parsed && HasUnknownFields(line.record.meta()) ? Unknown("field") : parsed;
+  return parsed && HasUnknownFields(line.record.meta()) ? UnknownPart("field") : parsed;
 }
 
 Status ReadExpiry(std::string_view key, std::string_view value, std::uint64_t old_expiries, ExpireLine& line) {
-  if (key.size() != kExpireRowBytes) return Malformed();
+  if (key.size() != kExpireRowBytes) return MalformedRow();
   std::tie(line.time_ms, line.seq) = sm::TimeAndSeqOfExpireRow(key);
   const Status parsed = Parse(value, line.value);
   if (line.value.seq() == sm::kExpiryValueSeq && line.seq > old_expiries) line.value.set_seq(line.seq);
@@ -78,7 +78,7 @@ sm::Row RowOf(ExpireLine line, std::uint64_t& old_expiries) {
 Status ReadRow(std::string_view key, std::string_view value, std::uint64_t old_expiries, Record& out) {
   if (key.starts_with(sm::kRecordTable)) return ReadRecord(key, value, Reused<KvLine>(out));
   if (key.starts_with(sm::kExpireTable)) return ReadExpiry(key, value, old_expiries, Reused<ExpireLine>(out));
-  return Unknown("table");
+  return UnknownPart("table");
 }
 
 }  // namespace metasrv::backup

@@ -24,7 +24,7 @@ std::unexpected<io::Error> AtRecord(const std::string& name, std::uint64_t at, i
   return std::unexpected(std::move(error));
 }
 
-std::unexpected<io::Error> Corruption(const std::string& name, std::uint64_t at, const std::string& why) {
+std::unexpected<io::Error> CorruptionAt(const std::string& name, std::uint64_t at, const std::string& why) {
   return AtRecord(name, at, {io::ErrorKind::kCorrupt, why});
 }
 
@@ -92,7 +92,7 @@ class UpstreamLog::RecordScanner {
     const bool is_partial_record = why.empty() && !ContainsRecordStart(rest);
     const bool is_last_file = next_file_ == log_.files_.size();
     if (!is_last_file || !(is_empty || is_partial_record)) {
-      return Corruption(file().name, record_at_, why.empty() ? "is cut short" : why);
+      return CorruptionAt(file().name, record_at_, why.empty() ? "is cut short" : why);
     }
     unfinished_ = file().name + ": the last " + std::to_string(rest.size()) + " bytes, from byte " +
                   std::to_string(record_at_) + " on, are an unfinished record and were left out";
@@ -189,7 +189,8 @@ UpstreamLog::Status UpstreamLog::FindFiles(const io::StoredFolder& folder) {
   for (std::size_t i = 1; i < files_.size(); ++i) {
     const std::uint64_t expected = files_[i - 1].begin + files_[i - 1].file->size();
     if (files_[i].begin == expected) continue;
-    return Corruption(files_[i - 1].name, files_[i - 1].file->size(), "is missing: the next file is " + files_[i].name);
+    return CorruptionAt(files_[i - 1].name, files_[i - 1].file->size(),
+                        "is missing: the next file is " + files_[i].name);
   }
   return {};
 }
@@ -200,7 +201,7 @@ UpstreamLog::Status UpstreamLog::ReadAll() {
     ASSIGN_OR_RETURN(const auto record, scanner.Next());
     if (!record) break;
     if (auto applied = Apply(*record, scanner.at()); !applied) {
-      return Corruption(scanner.file().name, scanner.at_in_file(), "does not fit: " + applied.error());
+      return CorruptionAt(scanner.file().name, scanner.at_in_file(), "does not fit: " + applied.error());
     }
   }
   if (!scanner.unfinished().empty()) unfinished_ = scanner.unfinished();

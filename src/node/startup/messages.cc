@@ -140,7 +140,7 @@ Explanation ExplainFailedJoin(const Failure& failure, const NodeOptions& options
           wait.remedy};
 }
 
-Explanation Explain(const Failure& failure, const Situation& situation) {
+Explanation ExplainFailure(const Failure& failure, const Situation& situation) {
   const NodeOptions& options = situation.options;
   switch (failure.reason) {
     case ExitReason::kCopy: return ExplainCopy(options, failure.peer);
@@ -261,7 +261,7 @@ Lines Describe(const Note& note, const Situation& situation) {
 }
 
 Exit ExitOf(const Failure& failure, const Situation& situation) {
-  const Explanation explanation = Explain(failure, situation);
+  const Explanation explanation = ExplainFailure(failure, situation);
   Exit exit{.reason = failure.reason, .text = explanation.cause, .remedy = explanation.remedy};
   if (failure.peer.host.empty()) return exit;
   if (failure.reason == ExitReason::kContradicted) {

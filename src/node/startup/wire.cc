@@ -40,7 +40,7 @@ pb::ProcessIdentity Encode(const Profile& profile) {
   return out;
 }
 
-Profile Decode(const pb::ProcessIdentity& in) {
+Profile DecodeIdentity(const pb::ProcessIdentity& in) {
   const bool is_known = in.standing() >= std::to_underlying(MemberStatus::kOutside) &&
                         in.standing() <= std::to_underlying(MemberStatus::kMoved) && in.incarnation() != 0;
   Profile profile{.node = NodeId(in.node_id()),
@@ -83,7 +83,7 @@ pb::ForwardRequest EncodeProbeRequest(const lifecycle::ProbeRequest& question) {
 }
 
 lifecycle::ProbeRequest DecodeProbeRequest(const pb::IdentifyRequest& request) {
-  return {Decode(request.asker()),
+  return {DecodeIdentity(request.asker()),
           request.has_expected_node() ? std::optional(NodeId(request.expected_node())) : std::nullopt};
 }
 
@@ -113,7 +113,8 @@ std::expected<lifecycle::ProbeResponse, std::string> DecodeProbeResponse(const E
     return std::unexpected(DescribeOlderRelease("the node at " + ToString(address)));
   if (!reply->has_process()) return std::unexpected(reply->detail());
   const pb::SurveyAnswer& in = reply->survey();
-  lifecycle::ProbeResponse answer{Decode(reply->process()), in.claims(), in.left_behind(), Incarnation(in.recorded())};
+  lifecycle::ProbeResponse answer{DecodeIdentity(reply->process()), in.claims(), in.left_behind(),
+                                  Incarnation(in.recorded())};
   answer.has_no_vote = in.has_no_vote();
   answer.has_purged_end = in.has_purged_end();
   answer.wall = WallMillis(in.wall_ms());

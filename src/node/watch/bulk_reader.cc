@@ -13,7 +13,7 @@ constexpr std::size_t kSliceShare = 8;
 // The shared indexes take this share of the memory limit, on top of it.
 constexpr std::size_t kIndexShare = 16;
 
-BulkSlice Read(sm::ChangeCursor& cursor, meta::WatchRequest::FilterType filter, sm::WorkLimit limit) {
+BulkSlice ReadSlice(sm::ChangeCursor& cursor, meta::WatchRequest::FilterType filter, sm::WorkLimit limit) {
   BulkSlice slice;
   slice.is_read = true;
   for (const sm::Change& change : cursor.Next(limit)) {
@@ -45,7 +45,7 @@ std::shared_ptr<BulkSlice> BulkReader::SliceAt(std::weak_ptr<BulkSlice>& shared,
       context_.env.background,
       [log, spec, from, limit, indexes] {
         sm::ChangeCursor cursor(log, spec.range.begin, spec.range.end, from, indexes.get());
-        return Read(cursor, spec.filter, limit);
+        return ReadSlice(cursor, spec.filter, limit);
       },
       [this, target = shared](BulkSlice read) {
         const auto wanted = target.lock();

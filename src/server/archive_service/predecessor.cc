@@ -22,7 +22,7 @@ namespace metasrv::server {
 
 namespace {
 
-using Read = lifecycle::ArchiveRead;
+using lifecycle::ArchiveRead;
 // A value, or an error text for the operator.
 template <class Value>
 using OrText = std::expected<Value, std::string>;
@@ -104,7 +104,7 @@ struct End {
   friend bool operator==(const End&, const End&) = default;
 };
 
-Read DescribeObstacle(archive::SelfRestoreObstacle obstacle) {
+ArchiveRead DescribeObstacle(archive::SelfRestoreObstacle obstacle) {
   if (obstacle == archive::SelfRestoreObstacle::kAmbiguous) {
     return {.detail = "the archive has several histories that could be meant",
             .remedy = {Remedy::Action::kChooseHistory}};
@@ -129,10 +129,10 @@ io::Task<> Search(PredecessorSearch::Environment env, PredecessorSearch::Report 
       report({.detail = "the archive cannot be listed: " + catalog.error().detail});
       continue;
     }
-    if (!catalog->HoldsData()) co_return report({.result = Read::Result::kNoData});
+    if (!catalog->HoldsData()) co_return report({.result = ArchiveRead::Result::kNoData});
     if (options.if_empty == IfEmpty::kRefuse) {
       co_return report(
-          {.result = Read::Result::kRefused,
+          {.result = ArchiveRead::Result::kRefused,
            .detail = "the archive holds the data of an earlier cluster, so `backup.if_empty` forbids a new one",
            .remedy = RemedyForRefusal(*catalog, env.options.node)});
     }
@@ -149,7 +149,7 @@ io::Task<> Search(PredecessorSearch::Environment env, PredecessorSearch::Report 
     if (!is_first && unchanged_listings == 0) {
       report({.detail = "another process still writes the archive"});
     } else if (restored == end && is_settled) {
-      report({Read::Result::kRestorable,
+      report({ArchiveRead::Result::kRestorable,
               std::format("this node restores history {} up to entry {}", ShortName(end.history), end.mark.index),
               voters});
     } else if (restored == end) {
@@ -163,7 +163,8 @@ io::Task<> Search(PredecessorSearch::Environment env, PredecessorSearch::Report 
         return result;
       });
       if (found) std::tie(restored, voters) = std::tie(end, *found);
-      report(found ? Read{.voters = voters} : Read{.detail = "the archive cannot be restored: " + found.error()});
+      report(found ? ArchiveRead{.voters = voters}
+                   : ArchiveRead{.detail = "the archive cannot be restored: " + found.error()});
     } else {
       report({});
     }

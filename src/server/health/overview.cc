@@ -5,7 +5,7 @@
 namespace metasrv::server {
 namespace {
 
-pb::Finding ToMessage(const Finding& finding, Site site) {
+pb::Finding FindingMessage(const Finding& finding, Site site) {
   pb::Finding message;
   message.set_code(std::string(finding.code.name));
   message.set_severity(finding.code.severity);
@@ -35,7 +35,7 @@ pb::Overview OverviewOf(ClusterView view, const ServerOptions& options) {
     *overview.add_members() = std::move(member);
   }
   for (const Finding& finding : view.diagnosis.findings)
-    *overview.add_findings() = ToMessage(finding, options.node.site);
+    *overview.add_findings() = FindingMessage(finding, options.node.site);
   return overview;
 }
 

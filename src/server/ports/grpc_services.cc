@@ -11,7 +11,7 @@ namespace metasrv::server {
 namespace {
 
 // The texts are escaped, because they may quote a path or a peer, and protobuf strings must be valid UTF-8.
-meta::Diagnosis ToMessage(const Diagnosis& found, const Site& site) {
+meta::Diagnosis DiagnosisMessage(const Diagnosis& found, const Site& site) {
   meta::Diagnosis diagnosis;
   diagnosis.set_verdict(report::NameOf(found.verdict));
   diagnosis.set_summary(SummaryOf(found.verdict));
@@ -50,7 +50,7 @@ GrpcServices::GrpcServices(const ServerOptions& options, Platform& platform, nod
                .access = [&health] { return health.Warnings(); },
                .diagnose =
                    [&health, &options](const auto& answers) {
-                     return ToMessage(health.DiagnosisOf(MembersOf(answers)), options.node.site);
+                     return DiagnosisMessage(health.DiagnosisOf(MembersOf(answers)), options.node.site);
                    }},
       meta_api_(context_, options.client_limits),
       reflection_({"meta.MetaService"}),

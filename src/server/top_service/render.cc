@@ -16,7 +16,7 @@ using Summaries = std::map<NodeId, const Summary*>;
 
 constexpr std::size_t kRowsShown = 20;
 
-double InMillis(Duration duration) { return static_cast<double>(duration.micros()) / 1000; }
+double FractionalMillis(Duration duration) { return static_cast<double>(duration.micros()) / 1000; }
 double Rounded(double number) { return std::round(number * 1000) / 1000; }
 
 Table SumOf(const Summaries& summaries, Table Summary::*table) {
@@ -38,7 +38,7 @@ Json RowJson(const std::string& name, const Row& row, double seconds) {
                {"count", row.count},
                {"errors", row.stats.errors},
                {"per_second", rate(row.count)},
-               {"p99_ms", InMillis(row.stats.P99())},
+               {"p99_ms", FractionalMillis(row.stats.P99())},
                {"received_bytes_per_second", rate(row.stats.received_bytes)},
                {"sent_bytes_per_second", rate(row.stats.sent_bytes)}};
   if (row.clients.empty()) return json;
@@ -68,7 +68,7 @@ Json SlowestJson(const Summaries& summaries, KeyNames names) {
   Json calls = Json::array();
   for (const auto& [id, call] : ranked) {
     calls.push_back({{"time_ms", call->ended.value()},
-                     {"duration_ms", InMillis(call->took)},
+                     {"duration_ms", FractionalMillis(call->took)},
                      {"node", id.value()},
                      {"call", call->name},
                      {"ok", call->ok},
@@ -119,7 +119,7 @@ std::string ClusterJson(const std::vector<MemberSummary>& members, KeyNames name
     span = std::max(span, summary->span);
     is_sampled |= summary->is_sampled;
   }
-  const double seconds = InMillis(span) / 1000;
+  const double seconds = FractionalMillis(span) / 1000;
   Json json = {{"seconds", Rounded(seconds)}, {"sampled", is_sampled}, {"nodes", Json::array()}, {"missing", missing}};
   for (const auto& [id, summary] : summaries) json["nodes"].push_back(id.value());
   AddKeyAccess(setup, role, json);

@@ -20,7 +20,7 @@ struct NodeAction {
 };
 
 // A step of the protocol after which a node may be crashed or isolated.
-struct Trigger {
+struct FaultTrigger {
   std::string_view name;
   std::string_view when;
   bool (*matches)(const NodeAction& action);
@@ -33,63 +33,64 @@ struct Trigger {
 
 constexpr std::uint32_t kRareActionPpm = 30'000;
 constexpr std::array kTriggers = {
-    Trigger{"after_append", "right after it appended as the leader",
-            [](const NodeAction& d) { return d.Is(DiskStep::kLogIssued) && d.leads; }, 500, 40'000, 300'000, 300'000},
-    Trigger{"after_commit", "right after it committed as the leader",
-            [](const NodeAction& d) { return d.Is(TraceKind::kCommitted) && d.leads; }, 500, 30'000, 300'000,
-            kRareActionPpm},
-    Trigger{"after_grant", "right after it granted a vote",
-            [](const NodeAction& d) { return d.Is(TraceKind::kVoteGranted); }, 20'000, 700'000, 350'000,
-            kRareActionPpm},
-    Trigger{"after_load", "while it reads back what is not committed",
-            [](const NodeAction& d) { return d.Is(TraceKind::kLoadAsked) && d.event->b != 0; }, 20'000, 600'000,
-            kRareActionPpm, 300'000},
-    Trigger{"after_transfer",
-            "right after a leadership transfer from or to it began",
-            [](const NodeAction& d) { return d.Is(TraceKind::kTransferStarted); },
-            20'000,
-            600'000,
-            kRareActionPpm,
-            300'000,
-            {Theme::kLeaderships}},
-    Trigger{"after_truncate", "right after it truncated its log",
-            [](const NodeAction& d) { return d.Is(TraceKind::kLogTruncated); }, 50'000, 900'000, 300'000,
-            kRareActionPpm},
-    Trigger{"after_win",
-            "right after it won an election",
-            [](const NodeAction& d) { return d.event != nullptr && IsElected(*d.event); },
-            20'000,
-            700'000,
-            350'000,
-            300'000,
-            {Theme::kLeaderships}},
-    Trigger{"between_syncs", "between two durable steps",
-            [](const NodeAction& d) { return d.Is(DiskStep::kLogDurable) && d.has_pending_writes; }, 200, 10'000,
-            300'000, kRareActionPpm},
-    Trigger{"in_change",
-            "right after it appended a membership",
-            [](const NodeAction& d) { return d.Is(TraceKind::kMembershipAppended); },
-            20'000,
-            500'000,
-            250'000,
-            kRareActionPpm,
-            {Theme::kMemberships}},
-    Trigger{"in_install",
-            "when it begins to send a snapshot, or during or after an installation",
-            [](const NodeAction& d) {
-              return d.Is(TraceKind::kSnapshotSendStarted) || d.Is(TraceKind::kSnapshotInstalled) ||
-                     d.Is(DiskStep::kInstalled);
-            },
-            50'000,
-            600'000,
-            200'000,
-            kRareActionPpm,
-            {Theme::kSnapshots, Theme::kDisks}},
+    FaultTrigger{"after_append", "right after it appended as the leader",
+                 [](const NodeAction& d) { return d.Is(DiskStep::kLogIssued) && d.leads; }, 500, 40'000, 300'000,
+                 300'000},
+    FaultTrigger{"after_commit", "right after it committed as the leader",
+                 [](const NodeAction& d) { return d.Is(TraceKind::kCommitted) && d.leads; }, 500, 30'000, 300'000,
+                 kRareActionPpm},
+    FaultTrigger{"after_grant", "right after it granted a vote",
+                 [](const NodeAction& d) { return d.Is(TraceKind::kVoteGranted); }, 20'000, 700'000, 350'000,
+                 kRareActionPpm},
+    FaultTrigger{"after_load", "while it reads back what is not committed",
+                 [](const NodeAction& d) { return d.Is(TraceKind::kLoadAsked) && d.event->b != 0; }, 20'000, 600'000,
+                 kRareActionPpm, 300'000},
+    FaultTrigger{"after_transfer",
+                 "right after a leadership transfer from or to it began",
+                 [](const NodeAction& d) { return d.Is(TraceKind::kTransferStarted); },
+                 20'000,
+                 600'000,
+                 kRareActionPpm,
+                 300'000,
+                 {Theme::kLeaderships}},
+    FaultTrigger{"after_truncate", "right after it truncated its log",
+                 [](const NodeAction& d) { return d.Is(TraceKind::kLogTruncated); }, 50'000, 900'000, 300'000,
+                 kRareActionPpm},
+    FaultTrigger{"after_win",
+                 "right after it won an election",
+                 [](const NodeAction& d) { return d.event != nullptr && IsElected(*d.event); },
+                 20'000,
+                 700'000,
+                 350'000,
+                 300'000,
+                 {Theme::kLeaderships}},
+    FaultTrigger{"between_syncs", "between two durable steps",
+                 [](const NodeAction& d) { return d.Is(DiskStep::kLogDurable) && d.has_pending_writes; }, 200, 10'000,
+                 300'000, kRareActionPpm},
+    FaultTrigger{"in_change",
+                 "right after it appended a membership",
+                 [](const NodeAction& d) { return d.Is(TraceKind::kMembershipAppended); },
+                 20'000,
+                 500'000,
+                 250'000,
+                 kRareActionPpm,
+                 {Theme::kMemberships}},
+    FaultTrigger{"in_install",
+                 "when it begins to send a snapshot, or during or after an installation",
+                 [](const NodeAction& d) {
+                   return d.Is(TraceKind::kSnapshotSendStarted) || d.Is(TraceKind::kSnapshotInstalled) ||
+                          d.Is(DiskStep::kInstalled);
+                 },
+                 50'000,
+                 600'000,
+                 200'000,
+                 kRareActionPpm,
+                 {Theme::kSnapshots, Theme::kDisks}},
 };
 
 // A FaultKind that owns the strings to which its string_views refer.
 struct TriggeredKind : FaultKind {
-  const Trigger* trigger = nullptr;
+  const FaultTrigger* trigger = nullptr;
   bool isolates = false;
   std::array<std::string, 3> texts;
 };
@@ -123,7 +124,7 @@ class Triggered final : public Fault {
   const TriggeredKind& row_;
 };
 
-void Describe(const Trigger& trigger, bool isolates, TriggeredKind& row) {
+void DescribeTrigger(const FaultTrigger& trigger, bool isolates, TriggeredKind& row) {
   row.trigger = &trigger;
   row.isolates = isolates;
   const std::string name = (isolates ? "isolate_" : "crash_") + std::string(trigger.name);
@@ -143,8 +144,8 @@ void Describe(const Trigger& trigger, bool isolates, TriggeredKind& row) {
 std::vector<const FaultKind*> TriggeredFaults() {
   static const std::deque<TriggeredKind> kRows = [] {
     std::deque<TriggeredKind> rows;
-    for (const Trigger& trigger : kTriggers) {
-      for (const bool isolates : {false, true}) Describe(trigger, isolates, rows.emplace_back());
+    for (const FaultTrigger& trigger : kTriggers) {
+      for (const bool isolates : {false, true}) DescribeTrigger(trigger, isolates, rows.emplace_back());
     }
     return rows;
   }();

@@ -166,7 +166,7 @@ std::expected<Cuts, std::string> Plan(const BackupPruneCommand& command, const O
   return Pruner(opened).CutBefore(WallMillis(now - std::min(now, static_cast<std::uint64_t>(keep->millis()))));
 }
 
-void Print(const Cuts& cuts, WallMillis now, std::ostream& out) {
+void PrintCuts(const Cuts& cuts, WallMillis now, std::ostream& out) {
   for (const auto& [history, objects] : cuts) {
     const std::optional<archive::Mark>& kept = objects.kept;
     const archive::Mark end = NewestPoint(*history);
@@ -216,7 +216,7 @@ CommandResult Execute(const BackupPruneCommand& command, const Backends& backend
   const auto access = command.apply ? io::ObjectAccess::kWrite : io::ObjectAccess::kRead;
   ASSIGN_OR_RETURN(const auto opened, OpenArchive::Open(command.from, backends, terminal, access));
   ASSIGN_OR_RETURN(const Cuts cuts, Plan(command, *opened));
-  if (!command.json) Print(cuts, terminal.clock.WallNow(), terminal.out);
+  if (!command.json) PrintCuts(cuts, terminal.clock.WallNow(), terminal.out);
   terminal.out.flush();
   if (const auto applied = command.apply ? Apply(cuts, *opened) : io::Result<void>(); !applied)
     return std::unexpected(applied.error().detail + ". What is left can be restored; run the command again");

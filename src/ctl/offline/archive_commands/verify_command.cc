@@ -34,7 +34,7 @@ struct RestoreObstacle {
   std::optional<std::uint64_t> full_tag{};  // set if the full backup with this tag is affected
 };
 
-bool HasExpired(const RestoreObstacle& finding, const archive::Catalog& catalog) {
+bool IsExpired(const RestoreObstacle& finding, const archive::Catalog& catalog) {
   if (!finding.history) return false;
   const auto history = std::ranges::find(catalog.histories, *finding.history, &archive::History::id);
   if (history == catalog.histories.end() || history->intervals.empty()) return true;
@@ -98,8 +98,7 @@ class ArchiveVerifier {
     if (std::ranges::none_of(findings_, [](const RestoreObstacle& finding) { return finding.history.has_value(); }))
       return {};
     RETURN_IF_ERROR(archive_.List(url));
-    std::erase_if(findings_,
-                  [this](const RestoreObstacle& finding) { return HasExpired(finding, archive_.catalog()); });
+    std::erase_if(findings_, [this](const RestoreObstacle& finding) { return IsExpired(finding, archive_.catalog()); });
     return {};
   }
 

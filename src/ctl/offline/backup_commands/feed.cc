@@ -15,7 +15,7 @@ namespace {
 constexpr const char* kRemedy = ". Correct the backup or use another one";
 constexpr const char* kWaiver = ". `import` and `restore` take what it has with --allow-incomplete";
 
-std::string TextOf(const backup::Anomaly& anomaly) {
+std::string AnomalyText(const backup::Anomaly& anomaly) {
   return Printable(anomaly.text) + (anomaly.line == 0 ? "" : " (line " + std::to_string(anomaly.line) + ")");
 }
 
@@ -66,13 +66,13 @@ CommandResult FeedLines(BackupReader& lines, backup::Verifier& verifier, bool al
 }
 
 CommandResult JudgeBackup(const backup::VerifyReport& report, bool allows_incomplete, const Terminal& terminal) {
-  for (const backup::Anomaly& warning : report.warnings) PrintOneLine(terminal.err, "WARN: " + TextOf(warning));
-  for (const backup::Anomaly& finding : report.findings) PrintOneLine(terminal.err, "finding: " + TextOf(finding));
+  for (const backup::Anomaly& warning : report.warnings) PrintOneLine(terminal.err, "WARN: " + AnomalyText(warning));
+  for (const backup::Anomaly& finding : report.findings) PrintOneLine(terminal.err, "finding: " + AnomalyText(finding));
   const std::uint64_t unnamed = report.findings_total - report.findings.size();
   if (unnamed > 0) terminal.err << "finding: and " << unnamed << " more\n";
   const bool can_start = report.import.IsUsable();
   if (report.findings.empty() || (allows_incomplete && can_start)) return {};
-  return std::unexpected(TextOf(report.findings.front()) + kRemedy + (can_start ? kWaiver : ""));
+  return std::unexpected(AnomalyText(report.findings.front()) + kRemedy + (can_start ? kWaiver : ""));
 }
 
 std::expected<backup::ImportReport, std::string> ImportBackup(BackupReader& lines, ThreadedSink& sink,

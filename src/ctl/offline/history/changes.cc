@@ -16,11 +16,13 @@ namespace {
 
 constexpr sm::WorkLimit kChangeBatchLimit{.rows = 4096, .bytes = std::size_t{4} << 20U};
 
-DecodedRecord Decode(const sm::SharedRecord& record) {
+DecodedRecord DecodeShared(const sm::SharedRecord& record) {
   return record == nullptr ? nullptr : std::make_shared<const meta::SeqV>(record->Decode());
 }
 
-KeyChange Decode(const sm::Change& change) { return {change.key, Decode(change.before), Decode(change.after)}; }
+KeyChange DecodeShared(const sm::Change& change) {
+  return {change.key, DecodeShared(change.before), DecodeShared(change.after)};
+}
 
 void VisitOperation(const meta::TxnOp& operation, const WriteVisitor& visit) {
   if (operation.has_enable_cascade()) return visit({operation.enable_cascade().owner().key(), false}, false, nullptr);
@@ -76,14 +78,14 @@ CascadeIds CascadeIds::Of(const meta::SeqV* record) {
 void VisitChanges(const sm::Applied& applied, const KeyFilter& keys,
                   const std::function<void(const KeyChange&)>& visit) {
   for (const sm::Change& change : applied.changes) {
-    if (keys.Matches(change.key)) visit(Decode(change));
+    if (keys.Matches(change.key)) visit(DecodeShared(change));
   }
   if (applied.bulk_changes == nullptr) return;
   const std::string end = keys.is_prefix ? sm::PrefixEnd(keys.text) : keys.text + '\0';
   sm::ChangeCursor cursor(applied.bulk_changes, keys.text,
                           end.empty() ? std::nullopt : std::optional<std::string_view>(end));
   while (!cursor.at_end()) {
-    for (const sm::Change& change : cursor.Next(kChangeBatchLimit)) visit(Decode(change));
+    for (const sm::Change& change : cursor.Next(kChangeBatchLimit)) visit(DecodeShared(change));
   }
 }
 

@@ -15,7 +15,7 @@ namespace {
 constexpr std::size_t kFirstLineBytesMax = 64;
 constexpr std::size_t kVarintBytesMax = 10;
 
-std::unexpected<std::string> Corrupt(std::string_view why) {
+std::unexpected<std::string> CorruptPart(std::string_view why) {
   return std::unexpected("the binary backup is corrupt, because " + std::string(why) +
                          ": copy the file again, or use another backup");
 }
@@ -35,7 +35,7 @@ std::expected<std::string, std::string> ReadThrough(ByteSource& source, std::siz
 
 std::expected<void, std::string> PartReader::ReadFirstLine() {
   ASSIGN_OR_RETURN(std::string line, ReadThrough(*source_, kFirstLineBytesMax, [](char byte) { return byte == '\n'; }));
-  if (!line.ends_with('\n')) return Corrupt("its first line has no end");
+  if (!line.ends_with('\n')) return CorruptPart("its first line has no end");
   line.pop_back();
   return backup::CheckBinaryVersion(line).transform_error([](const json::ParseError& error) { return error.reason; });
 }
@@ -47,7 +47,7 @@ std::expected<std::optional<std::size_t>, std::string> PartReader::ReadSize() {
   google::protobuf::io::CodedInputStream in(reinterpret_cast<const std::uint8_t*>(bytes.data()),
                                             static_cast<int>(bytes.size()));
   std::uint64_t size = 0;
-  if (!in.ReadVarint64(&size)) return Corrupt("the size of a part is malformed");
+  if (!in.ReadVarint64(&size)) return CorruptPart("the size of a part is malformed");
   if (size <= part_bytes_max_) return size;
   return std::unexpected("a part has more than " + std::to_string(part_bytes_max_) +
                          " bytes: check that the file is intact, or give this command more memory");
@@ -56,12 +56,12 @@ std::expected<std::optional<std::size_t>, std::string> PartReader::ReadSize() {
 std::expected<std::optional<pb::BackupPart>, std::string> PartReader::Next() {
   if (!std::exchange(has_begun_, true)) RETURN_IF_ERROR(ReadFirstLine());
   ASSIGN_OR_RETURN(const auto size, ReadSize());
-  if (has_ended_ && size) return Corrupt("it goes on after its end marker");
+  if (has_ended_ && size) return CorruptPart("it goes on after its end marker");
   if (has_ended_) return std::nullopt;
   ASSIGN_OR_RETURN(const std::string bytes, ReadFirst(*source_, size.value_or(0)));
-  if (bytes.size() != size) return Corrupt(backup::kLacksEndMarker);
+  if (bytes.size() != size) return CorruptPart(backup::kLacksEndMarker);
   pb::BackupPart part;
-  if (!part.ParseFromString(bytes)) return Corrupt("a part is malformed");
+  if (!part.ParseFromString(bytes)) return CorruptPart("a part is malformed");
   has_ended_ = part.has_state_hash();
   return part;
 }

@@ -35,10 +35,10 @@ Mark MarkOf(Unmarked choice) {
   return choice == Unmarked::kKeep ? Mark::kKeep : Mark::kDrop;
 }
 
-using Counts = std::array<std::uint64_t, 3>;  // the number of keys, indexed by Mark
+using KeyCounts = std::array<std::uint64_t, 3>;  // the number of keys, indexed by Mark
 
-Counts DecodeCounts(std::string_view row) {
-  Counts counts{};
+KeyCounts DecodeCounts(std::string_view row) {
+  KeyCounts counts{};
   for (std::size_t i = 0; i < row.size() / 8; ++i) counts.at(i) = BigEndianAt(row, 8 * i);
   return counts;
 }
@@ -270,7 +270,7 @@ std::string TenantFilter::Summary(std::uint64_t log_lines) const {
 
 void TenantFilter::PrintOverview(std::ostream& out, bool json) {
   const auto count = [this](const std::string& row, Mark mark) {
-    Counts counts = DecodeCounts(table_.Get(row).value_or(""));
+    KeyCounts counts = DecodeCounts(table_.Get(row).value_or(""));
     ++counts[static_cast<std::size_t>(mark)];
     std::string value;
     for (const std::uint64_t one : counts) AppendBigEndian(value, one);
@@ -282,7 +282,7 @@ void TenantFilter::PrintOverview(std::ostream& out, bool json) {
       count(RowOf(SpillKeySpace::kTenants, *tenant), Mark::kNone);
   });
   table_.ForEach(RowOf(SpillKeySpace::kSegments), [&](std::string_view segment, std::string_view row) {
-    const Counts counts = DecodeCounts(row);
+    const KeyCounts counts = DecodeCounts(row);
     if (json) {
       out << JsonLine({{"segment", segment}, {"kept", counts[1]}, {"dropped", counts[2]}, {"unmarked", counts[0]}});
     } else {

@@ -245,7 +245,7 @@ Text MessageText(std::string_view name, std::string_view members, const WireFiel
   return parts.empty() ? std::string(name) : Joined(parts, std::string(name) + " { ", " }");
 }
 
-Text Decode(const StoredType& type, std::string_view value) {
+Text DecodeToText(const StoredType& type, std::string_view value) {
   ASSIGN_OR_RETURN(const auto message, ReadStoredValue(value));
   const auto version = type.has_version ? CheckVersion(message) : std::expected<void, std::string>();
   return version ? MessageText(type.shows_name ? type.name : "", type.members, message)
@@ -302,14 +302,14 @@ std::string QuotedText(std::string_view text) {
 std::string StoredValueText(std::string_view key, std::string_view value) {
   const StoredType* const type = FindStoredType(key);
   if (type == nullptr) return "unknown-prefix(" + std::to_string(value.size()) + " bytes)";
-  const auto text = Decode(*type, value);
+  const auto text = DecodeToText(*type, value);
   return text ? *text : DecodeErrorText(key, text.error());
 }
 
 std::optional<std::string> DecodedValueText(std::string_view key, std::string_view value) {
   const StoredType* const type = FindStoredType(key);
   if (type == nullptr) return std::nullopt;
-  const auto text = Decode(*type, value);
+  const auto text = DecodeToText(*type, value);
   return text ? std::optional(*text) : std::nullopt;
 }
 

@@ -15,7 +15,8 @@ namespace {
 
 // Records the addresses at which a member can be probed: its advertised client port, and its raft host with the port
 // number that has answered `probe`. The operator may have the credentials, or a route, for only one kind of port.
-void AddMember(const std::string& name, const std::string& advertised, const std::string& raft_host, Probe& probe) {
+void AddProbedMember(const std::string& name, const std::string& advertised, const std::string& raft_host,
+                     Probe& probe) {
   const auto id = ParseNumber(name);
   if (!id) return;
   probe.is_member |= id == probe.id;
@@ -32,10 +33,10 @@ void AddMember(const std::string& name, const std::string& advertised, const std
 }
 
 // `node` has upstream's form "id=1 raft=HOST:PORT grpc=HOST:PORT".
-void AddMember(const std::string& node, Probe& probe) {
+void AddProbedMember(const std::string& node, Probe& probe) {
   std::map<std::string, std::string> fields;
   for (const absl::string_view field : absl::StrSplit(node, ' ')) fields.insert(absl::StrSplit(field, '='));
-  AddMember(fields["id"], fields["grpc"], client::ParseAddress(fields["raft"]).value_or(Endpoint()).host, probe);
+  AddProbedMember(fields["id"], fields["grpc"], client::ParseAddress(fields["raft"]).value_or(Endpoint()).host, probe);
 }
 
 // Returns why the node cannot serve clients, or an empty text if it has a leader and a quorum.
@@ -66,7 +67,7 @@ Probe ProbeOf(const std::string& grpc_address, const meta::ClusterStatus& status
               .admin_address = status.admin_address()};
   if (status.command_bytes_max() != 0) probe.command_bytes_max = status.command_bytes_max();
   for (const auto* nodes : {&status.voters(), &status.non_voters()}) {
-    for (const std::string& node : *nodes) AddMember(node, probe);
+    for (const std::string& node : *nodes) AddProbedMember(node, probe);
   }
   probe.is_member &= !status.has_waiting();
   return probe;
@@ -87,7 +88,7 @@ Probe ProbeOfAdminPort(const std::string& admin_address, const std::string& body
   probe.has_archive = status.has_archive();
   for (const auto* nodes : {&status.voters(), &status.non_voters()}) {
     for (const pb::StatusProbe::Node& node : *nodes)
-      AddMember(node.name(), node.grpc_api_advertise_address(), node.endpoint().addr(), probe);
+      AddProbedMember(node.name(), node.grpc_api_advertise_address(), node.endpoint().addr(), probe);
   }
   probe.is_member &= status.waiting().empty();
   return probe;

@@ -12,7 +12,7 @@
 namespace metasrv::io {
 namespace {
 
-constexpr std::chrono::milliseconds kPollInterval{50};
+constexpr std::chrono::milliseconds kPredecessorPollInterval{50};
 // A process without the mark may still be about to end: its signal is on the way, it was killed, or it is of a release
 // that sets no mark. The lock of the directory decides what is safe, so this time only delays a refusal.
 constexpr std::chrono::seconds kUnmarkedWait{4};
@@ -61,7 +61,7 @@ void AwaitPredecessor(const std::string& raft_dir, const std::function<void()>& 
     if (user == User::kUnmarked && std::chrono::steady_clock::now() >= unmarked_until) return;
     user = UserOf(raft_dir);
     // The pause also follows the last look, because a process closes its admin port after its directory.
-    std::this_thread::sleep_for(kPollInterval);
+    std::this_thread::sleep_for(kPredecessorPollInterval);
   }
 }
 

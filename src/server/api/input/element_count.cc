@@ -10,7 +10,9 @@ namespace {
 constexpr std::uint64_t kIgnoredPerRequest = 10'000;
 constexpr std::uint64_t kIgnoredPerElement = 4;
 
-std::string Remedy(const char* key) { return std::string(": split or shorten it, or raise `grpc_limits.") + key + "`"; }
+std::string AdviceOnLimit(const char* key) {
+  return std::string(": split or shorten it, or raise `grpc_limits.") + key + "`";
+}
 
 }  // namespace
 
@@ -45,11 +47,11 @@ std::optional<std::string> ElementCount::Refusal(bool is_complete) const {
     case Element::kOperation:
       return std::string("the transaction has ") + (is_complete ? "" : "at least ") +
              std::to_string(count(Element::kOperation)) + " operations, at most " + limit + " are allowed" +
-             Remedy("txn_operations_max");
-    case Element::kBranch: return has_more + " branches" + Remedy("txn_branches_max");
-    case Element::kCondition: return has_more + " conditions" + Remedy("txn_conditions_max");
-    case Element::kExpression: return has_more + " expressions" + Remedy("txn_expressions_max");
-    case Element::kKey: return "the read has more than " + limit + " keys" + Remedy("read_keys_max");
+             AdviceOnLimit("txn_operations_max");
+    case Element::kBranch: return has_more + " branches" + AdviceOnLimit("txn_branches_max");
+    case Element::kCondition: return has_more + " conditions" + AdviceOnLimit("txn_conditions_max");
+    case Element::kExpression: return has_more + " expressions" + AdviceOnLimit("txn_expressions_max");
+    case Element::kKey: return "the read has more than " + limit + " keys" + AdviceOnLimit("read_keys_max");
     case Element::kPredicateNode: return "the transaction has too many empty predicates: leave them out";
     case Element::kIgnored:
       return "the request has more than " + limit + " unknown or duplicate fields, which is the limit: leave them out";

@@ -14,8 +14,8 @@ namespace metasrv::io::s3 {
 namespace {
 
 constexpr std::size_t kAnswerBytesMax = std::size_t{1} << 20U;
-constexpr std::size_t kQuotedBytesMax = 300;
-constexpr std::chrono::seconds kTimeout(20);
+constexpr std::size_t kQuotedAnswerBytesMax = 300;
+constexpr std::chrono::seconds kIssuerTimeout(20);
 // How long credentials without an expiry are cached, so that a credential_process does not run for each request.
 constexpr std::uint64_t kDefaultLifetimeMillis = 3'600'000;
 
@@ -30,7 +30,7 @@ std::unexpected<Error> NoCredentials(std::string cause, bool is_retryable) {
 std::expected<std::string, IssuerError> SendToIssuer(const IssuerContext& context, const std::string& issuer,
                                                      HttpRequest request) {
   request.answer_bytes_max = kAnswerBytesMax;
-  if (request.timeout.count() == 0) request.timeout = kTimeout;
+  if (request.timeout.count() == 0) request.timeout = kIssuerTimeout;
   request.connect_timeout = request.stall_timeout = request.timeout;
   auto response = context.http.Send(request);
   const auto failed = [&](const std::string& cause, bool is_retryable) {
@@ -43,7 +43,7 @@ std::expected<std::string, IssuerError> SendToIssuer(const IssuerContext& contex
   // STS returns these transient errors with the status 400.
   const bool is_transient = said && (said->code.starts_with("Throttling") || said->code == "IDPCommunicationError");
   return failed("HTTP " + std::to_string(response->status) +
-                    (said ? " " + (said->code + ": " + said->message).substr(0, kQuotedBytesMax) : ""),
+                    (said ? " " + (said->code + ": " + said->message).substr(0, kQuotedAnswerBytesMax) : ""),
                 response->status >= 500 || response->status == 429 || is_transient);
 }
 
