@@ -23,7 +23,7 @@ class ObservedLogStore : public io::LogStore {
     return inner_.Visit(visit);
   }
   void Read(LogIndex begin, LogIndex end, std::size_t bytes_max, ReadDone done) const override {
-    inner_.Read(begin, end, bytes_max, [this, done = std::move(done)](auto read) mutable {
+    inner_.Read(begin, end, bytes_max, [this, done = std::move(done)](io::Result<std::vector<Entry>>&& read) mutable {
       if (!read) listener_.failed();
       done(std::move(read));
     });
