@@ -256,8 +256,12 @@ lifecycle::View Startup::BuildView() const {
   for (const NodeId id : nodes) {
     if (const auto address = peers_.addresses().Find(id)) view.addresses[id] = *address;
   }
-  view.is_registered = table.contains(context_.id()) && table.at(context_.id()).SerializeAsString() ==
-                                                            AddSelf(true).add_node().node().SerializeAsString();
+  // A node that a next leader could still drop must write, because that commits the entry which has admitted it.
+  const bool is_admitted =
+      std::ranges::contains(driver_.machine().last_membership().membership().nodes(), context_.id().value());
+  view.is_registered =
+      is_admitted && table.contains(context_.id()) &&
+      table.at(context_.id()).SerializeAsString() == AddSelf(true).add_node().node().SerializeAsString();
   // Installing a snapshot takes time without any message, so the clock counts as progress during it.
   const auto now = static_cast<std::uint64_t>(context_.Now().micros());
   const SnapshotFigures transfers = snapshots_.figures();
