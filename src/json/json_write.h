@@ -44,7 +44,8 @@ class JsonWriter {
  private:
   // Appends what `write` puts at the place it gets, at most `most` bytes; it returns their end. Before them comes a
   // comma, unless this is the first thing in the text, an array or an object, or the value of a member.
-  void Append(std::size_t most, const auto& write) {
+  // The attribute inlines the string's check for room, which is otherwise a call for each token.
+  [[gnu::flatten]] void Append(std::size_t most, const auto& write) {
     const std::size_t used = out_->size();
     out_->resize_and_overwrite(used + 1 + most, [&](char* text, std::size_t /*room*/) {
       char* to = text + used;
