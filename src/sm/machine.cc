@@ -1,5 +1,6 @@
 #include "sm/machine.h"
 
+#include <fmt/format.h>
 #include <algorithm>
 #include <array>
 #include <string>
@@ -291,10 +292,10 @@ WriteBatch Machine::TakeRows(Overlay& state, const Facts& before, Facts& facts) 
     batch.Put(std::string(kLastMembershipRow), facts.last_membership->SerializeAsString());
   }
   if (facts.epochs != before.epochs) batch.Put(std::string(kEpochsRow), facts.epochs->ToProto().SerializeAsString());
-  if (facts.last_seq != before.last_seq) batch.Put(std::string(kLastSeqRow), std::to_string(facts.last_seq));
-  if (facts.log_time_ms != before.log_time_ms) batch.Put(std::string(kLogTimeRow), std::to_string(facts.log_time_ms));
+  if (facts.last_seq != before.last_seq) batch.Put(std::string(kLastSeqRow), fmt::to_string(facts.last_seq));
+  if (facts.log_time_ms != before.log_time_ms) batch.Put(std::string(kLogTimeRow), fmt::to_string(facts.log_time_ms));
   if (facts.stored_hash != facts.state_hash) {
-    batch.Put(std::string(kStateHashRow), std::to_string(facts.state_hash));
+    batch.Put(std::string(kStateHashRow), fmt::to_string(facts.state_hash));
     batch.Put(std::string(kRowCountsRow), RowCountsText(facts.row_counts, facts.state_hash));
   }
   facts.stored_hash = facts.state_hash;

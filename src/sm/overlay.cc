@@ -19,15 +19,15 @@ namespace {
 // Room for the rows that Machine adds to each batch.
 constexpr std::size_t kScalarRows = 6;
 
-void SetStored(RecordSlot& slot, std::string_view value) {
-  slot.record = std::make_shared<const Record>(value);
+void SetStored(RecordSlot& slot, std::string value) {
   slot.stored_hash = RowHash(slot.row, value);
+  slot.record = std::make_shared<const Record>(std::move(value));
   slot.in_store = true;
   slot.stored_has_ids = slot.record->ids().any();
 }
 
 void ReadStored(const Reader& store, RecordSlot& slot) {
-  if (const auto value = store.Get(slot.row)) SetStored(slot, *value);
+  if (auto value = store.Get(slot.row)) SetStored(slot, *std::move(value));
 }
 
 }  // namespace
@@ -48,7 +48,7 @@ void Overlay::Preload(std::span<const std::string_view> keys) {
     rows.resize(std::min(unread.size(), knobs.preload_step_keys));
     std::ranges::transform(unread.first(rows.size()), rows.begin(), &RecordSlot::row);
     store_.GetMany(rows, [unread](std::size_t i, std::string_view value) {
-      SetStored(*unread[i], value);
+      SetStored(*unread[i], std::string(value));
       return true;
     });
   }
@@ -162,7 +162,7 @@ std::vector<std::string> Overlay::LoadKeys(std::string_view prefix, std::uint64_
   if (max == 0) return keys;
   VisitKeys(prefix, prefix, [&](std::string_view key, const std::string_view* stored) {
     keys.emplace_back(key);
-    if (const auto [slot, is_new] = records_.Insert(key); is_new) SetStored(*slot, *stored);
+    if (const auto [slot, is_new] = records_.Insert(key); is_new) SetStored(*slot, std::string(*stored));
     return keys.size() < max;
   });
   return keys;
@@ -289,7 +289,7 @@ WriteBatch Overlay::TakeChanges(std::uint64_t& state_hash, RowCounts& counts) {
   for (const RecordSlot* const slot : changed) {
     state_hash -= slot->stored_hash;
     counts.records += std::uint64_t{slot->record != nullptr} - std::uint64_t{slot->in_store};
-    if (slot->stored_has_ids) --counts.with_cascade_ids;
+    counts.with_cascade_ids += std::uint64_t{IdsOf(slot->record).any()} - std::uint64_t{slot->stored_has_ids};
     if (slot->record != nullptr) {
       batch.Put(std::string(slot->row), slot->record->stored());
     } else if (slot->in_store) {
@@ -297,10 +297,7 @@ WriteBatch Overlay::TakeChanges(std::uint64_t& state_hash, RowCounts& counts) {
     }
   }
   TakeExpiryChanges(batch, state_hash, counts.expiries);
-  RowsHash written;
-  written.AddPuts(batch);
-  state_hash += written.value();
-  counts.with_cascade_ids += written.counts().with_cascade_ids;
+  state_hash += SumPuts(batch);
   for (auto& [row, value] : rows_) batch.changes.push_back({row, std::move(value)});
   return batch;
 }

@@ -1,5 +1,7 @@
 #include "sm/record.h"
 
+#include <utility>
+
 #include "common/check.h"
 #include "sm/layout.h"
 #include "sm/message_fields.h"
@@ -44,7 +46,7 @@ CascadeIds ParseCascadeIds(std::string_view record) {
   return Parse(record, outline, data) ? outline.ids : CascadeIds();
 }
 
-Record::Record(std::string_view stored) : stored_(stored) {
+Record::Record(std::string stored) : stored_(std::move(stored)) {
   std::string_view data = std::string_view(stored_).substr(0, 0);  // an empty value has no field
   const RecordOutline outline = ParseValid(stored_, data);
   data_begin_ = static_cast<std::uint32_t>(data.data() - stored_.data());

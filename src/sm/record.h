@@ -40,7 +40,7 @@ struct RecordOutline {
 // An immutable record in its stored form, a serialized meta.SeqV. Rows and responses embed these bytes.
 class Record {
  public:
-  explicit Record(std::string_view stored);
+  explicit Record(std::string stored);
   Record(std::uint64_t seq, std::string_view data, std::optional<std::uint64_t> expire_at, std::uint64_t proposed_at_ms,
          const CascadeIds& ids = {});
   Record(const Record&) = delete;

@@ -2,6 +2,7 @@
 
 #include <fmt/compile.h>
 #include <array>
+#include <limits>
 #include <ranges>
 #include <string>
 #include <utility>
@@ -24,6 +25,30 @@ std::uint64_t TakeDecimal(std::string_view& text) {
   return *number;
 }
 
+bool IsSummed(std::string_view row, std::string_view value) {
+  const bool says_nothing = row == kLastSeqRow && value == "0";
+  return IsHashed(row) && !says_nothing;
+}
+
+std::uint64_t SumAll(auto&& rows) {
+  std::uint64_t sum = 0;
+  std::array<HashInput, kHashLanes> keys;
+  std::array<HashInput, kHashLanes> values;
+  std::size_t filled = 0;
+  for (const auto& [row, value] : rows) {
+    if (!IsSummed(row, value)) continue;
+    keys[filled] = {row};
+    values[filled] = {value};
+    if (++filled < kHashLanes) continue;
+    const auto seeds = Hash64Lanes(keys);
+    for (std::size_t lane = 0; lane < kHashLanes; ++lane) values[lane].seed = seeds[lane];
+    for (const std::uint64_t hash : Hash64Lanes(values)) sum += hash;
+    filled = 0;
+  }
+  for (std::size_t lane = 0; lane < filled; ++lane) sum += RowHash(keys[lane].bytes, values[lane].bytes);
+  return sum;
+}
+
 }  // namespace
 
 bool IsHashed(std::string_view row) {
@@ -37,41 +62,26 @@ std::uint64_t SeqHash(std::uint64_t last_seq) {
   return last_seq == 0 ? 0 : RowHash(kLastSeqRow, fmt::format_int(last_seq).c_str());
 }
 
-bool RowsHash::Count(std::string_view row, std::string_view value) {
+std::uint64_t SumPuts(const WriteBatch& batch) {
+  using Row = std::pair<std::string_view, std::string_view>;
+  return SumAll(batch.changes | std::views::filter([](const auto& change) { return change.value.has_value(); }) |
+                std::views::transform([](const auto& change) { return Row(change.key, *change.value); }));
+}
+
+void RowsHash::Count(std::string_view row, std::string_view value) {
   if (row.starts_with(kRecordTable)) ++counts_.records;
   if (row.starts_with(kRecordTable) && ParseCascadeIds(value).any()) ++counts_.with_cascade_ids;
   if (row.starts_with(kExpireTable)) ++counts_.expiries;
-  const bool says_nothing = row == kLastSeqRow && value == "0";
-  return IsHashed(row) && !says_nothing;
 }
 
 void RowsHash::Add(std::string_view row, std::string_view value) {
-  if (Count(row, value)) sum_ += RowHash(row, value);
+  Count(row, value);
+  if (IsSummed(row, value)) sum_ += RowHash(row, value);
 }
 
-void RowsHash::AddAll(auto&& rows) {
-  std::array<HashInput, kHashLanes> keys;
-  std::array<HashInput, kHashLanes> values;
-  std::size_t filled = 0;
-  for (const auto& [row, value] : rows) {
-    if (!Count(row, value)) continue;
-    keys[filled] = {row};
-    values[filled] = {value};
-    if (++filled < kHashLanes) continue;
-    const auto seeds = Hash64Lanes(keys);
-    for (std::size_t lane = 0; lane < kHashLanes; ++lane) values[lane].seed = seeds[lane];
-    for (const std::uint64_t hash : Hash64Lanes(values)) sum_ += hash;
-    filled = 0;
-  }
-  for (std::size_t lane = 0; lane < filled; ++lane) sum_ += RowHash(keys[lane].bytes, values[lane].bytes);
-}
-
-void RowsHash::Add(const RowBatch& batch) { AddAll(batch.rows); }
-
-void RowsHash::AddPuts(const WriteBatch& batch) {
-  using Row = std::pair<std::string_view, std::string_view>;
-  AddAll(batch.changes | std::views::filter([](const auto& change) { return change.value.has_value(); }) |
-         std::views::transform([](const auto& change) { return Row(change.key, *change.value); }));
+void RowsHash::Add(const RowBatch& batch) {
+  for (const auto& [row, value] : batch.rows) Count(row, value);
+  sum_ += SumAll(batch.rows);
 }
 
 RowsHash SumRows(const Reader& state) {
@@ -105,7 +115,9 @@ std::optional<RowCounts> ReadRowCounts(const Reader& state) {
 }
 
 std::string RowCountsText(const RowCounts& counts, std::uint64_t state_hash) {
-  std::string text = fmt::format(FMT_COMPILE("{} {} {}"), state_hash, counts.records, counts.expiries);
+  std::array<char, 3 * (std::numeric_limits<std::uint64_t>::digits10 + 2)> digits;
+  std::string text(digits.data(),
+                   fmt::format_to(digits.data(), FMT_COMPILE("{} {} {}"), state_hash, counts.records, counts.expiries));
   if (counts.with_cascade_ids == 0) return text;
   return std::string(kCascadesWord) + std::to_string(counts.with_cascade_ids) + ' ' + text;
 }

@@ -24,6 +24,8 @@ namespace metasrv::sm {
 
 // What a last sequence number adds to the sum.
 [[nodiscard]] std::uint64_t SeqHash(std::uint64_t last_seq);
+// Returns what the puts of `batch` add to the sum.
+[[nodiscard]] std::uint64_t SumPuts(const WriteBatch& batch);
 
 // How many rows the tables that grow have.
 struct RowCounts {
@@ -43,14 +45,11 @@ class RowsHash {
   void Add(std::string_view row, std::string_view value);
   // Faster than an Add for each row.
   void Add(const RowBatch& batch);
-  void AddPuts(const WriteBatch& batch);
   [[nodiscard]] std::uint64_t value() const { return sum_; }
   [[nodiscard]] const RowCounts& counts() const { return counts_; }
 
  private:
-  void AddAll(auto&& rows);
-  // Counts the row, and returns whether the sum covers it.
-  bool Count(std::string_view row, std::string_view value);
+  void Count(std::string_view row, std::string_view value);
 
   std::uint64_t sum_;
   RowCounts counts_;

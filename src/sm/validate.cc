@@ -51,7 +51,7 @@ std::optional<std::string> WhyUnreadable(const pb::Command& command) {
                                                             {"node's TLS address", node.raft_tls_advertise_address()},
                                                             {"feature", command.set_feature().feature()}};
   for (const auto& [what, text] : texts) {
-    if (!IsUtf8(text)) return std::string("the ") + what + " is not UTF-8: '" + Escaped(text) + "'";
+    if (!text.empty() && !IsUtf8(text)) return std::string("the ") + what + " is not UTF-8: '" + Escaped(text) + "'";
   }
   return std::nullopt;
 }

@@ -106,9 +106,9 @@ bool ChangeCursor::Advance(const Change& change) {
 bool ChangeCursor::Advance(const ChangeLog::StoredChange& change) {
   const std::string row = RecordRow(change.key);
   if (!Contains(row)) return true;
-  const auto stored = log_->before_->Get(row);
+  auto stored = log_->before_->Get(row);
   CHECK(stored.has_value());
-  Emit({change.key, std::make_shared<const Record>(*stored), change.after});
+  Emit({change.key, std::make_shared<const Record>(*std::move(stored)), change.after});
   return true;
 }
 
@@ -180,7 +180,8 @@ void ChangeCursor::EmitRecordAndLink(std::string_view row, std::string_view valu
 }
 
 void ChangeCursor::EmitDeletion(std::string_view row, std::string_view value) {
-  if (Contains(row)) Emit({std::string(KeyOfRecordRow(row)), std::make_shared<const Record>(value), nullptr});
+  if (Contains(row))
+    Emit({std::string(KeyOfRecordRow(row)), std::make_shared<const Record>(std::string(value)), nullptr});
 }
 
 }  // namespace metasrv::sm
