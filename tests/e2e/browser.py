@@ -11,7 +11,7 @@ from harness import free_port, wait_for
 
 # Chromium's command line. Background networking is off, so the browser contacts only the page under test.
 ARGUMENTS = ["--headless=new", "--disable-gpu", "--disable-dev-shm-usage", "--window-size=1200,900", "--no-first-run", "--disable-quic",
-             "--disable-background-networking", "--disable-component-update", "--disable-sync"]
+             "--disable-background-networking", "--disable-component-update", "--disable-sync", "--hide-scrollbars"]
 
 
 class Browser:
@@ -51,9 +51,9 @@ class Browser:
         """Runs JavaScript in the page, and returns its result."""
         return self.request("POST", self.session + "/execute/sync", {"script": script, "args": arguments})
 
-    def screenshot(self):
-        """Returns the whole page as a PNG file."""
-        hidden = self.run("return document.documentElement.scrollHeight - window.innerHeight")
+    def screenshot(self, end_id):
+        """Returns the page as a PNG file, from its top to a little below the element with this id."""
+        hidden = self.run("return Math.ceil(document.getElementById(arguments[0]).getBoundingClientRect().bottom) + 20 - innerHeight", end_id)
         window = self.request("GET", self.session + "/window/rect")
         self.request("POST", self.session + "/window/rect", {"width": window["width"], "height": window["height"] + hidden})
         return base64.b64decode(self.request("GET", self.session + "/screenshot"))

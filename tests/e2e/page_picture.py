@@ -21,11 +21,10 @@ def health(browser):
 
 
 def picture_of(browser):
-    """Waits until the open page shows a serving cluster of three with its busiest keys, and returns it as a PNG file."""
+    """Waits until the open page shows a serving cluster of three, and returns its load and members as a PNG file."""
     wait_for("three members", lambda: sorted(states(browser)) == ["Follower", "Follower", "Leader"])
     wait_for("the verdict", lambda: health(browser).startswith("Serving"))
-    wait_for("the busiest keys", lambda: browser.run("return document.getElementById('top-keys')?.textContent.includes('__fd_')"))
-    return browser.screenshot()
+    return browser.screenshot("members")
 
 
 def main(url, file):

@@ -72,6 +72,7 @@ class PageTest(ClusterTest):
         browser = self.open_page(leader)
         leader.put("__fd_table_by_id/7", "v")
         self.assertEqual(b"\x89PNG", picture_of(browser)[:4])
+        wait_for("the busiest keys", lambda: browser.run("return document.getElementById('top-keys')?.textContent.includes('__fd_')"))
 
     def test_it_opens_with_the_login_in_its_address(self):
         node = self.node(1, single=True, template='admin_api_login = "all"\n' + TEMPLATE)
