@@ -91,6 +91,7 @@ std::string DescribeTraceEvent(const io::Mark& mark, const std::string& a, const
     case kHandOver:
       return "wants to hand over: " +
              WordOrNumber(mark.a, {"an operator asks", "it stops", "its disk is slow", "its disk is full"});
+    case kSnapshotRequested: return "takes a snapshot, as an operator asks";
     case kWriteHeld: return "holds a write until it has handed over";
     case kDiskHealth: return "finds its disk " + WordOrNumber(mark.a, {"well", "slow", "stalled"});
     case kDiskGivenUp: return "ends, because a write has been hanging for " + a + " ms";

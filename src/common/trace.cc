@@ -44,6 +44,7 @@ const char* ToString(TraceKind kind) {
     case TraceKind::kStateScrubbed: return "state-scrubbed";
     case TraceKind::kSnapshotDamaged: return "snapshot-damaged";
     case TraceKind::kSlowCommit: return "slow-commit";
+    case TraceKind::kSnapshotRequested: return "snapshot-requested";
     case TraceKind::kLogPurged: return "log-purged";
     case TraceKind::kApplied: return "applied";
     case TraceKind::kTransferStarted: return "transfer-started";

@@ -75,6 +75,7 @@ enum class TraceKind : std::uint8_t {
   kStateScrubbed,           // a = 1 when the rows add up to the stored hash
   kSnapshotDamaged,         // a = sender, b = number of pieces: complete, and not what was announced
   kSlowCommit,              // a = CommitDelay, b = microseconds from the proposal until its answer
+  kSnapshotRequested,       // An operator's request has started a flush, or queued one.
 };
 
 // Something that happened inside a node, as a value: the server prints it, the simulator hashes it. `text` is for

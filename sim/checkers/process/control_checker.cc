@@ -29,7 +29,7 @@ std::string NameOfEffect(const ControlRequest& request, NodeId machine) {
   switch (request.action) {
     using enum ControlRequest::Action;
     case kBeginSnapshot:
-    case kCompleteSnapshot: return "a snapshot";
+    case kCompleteSnapshot: return "a requested snapshot";
     case kFullBackup: return "a requested full backup";
     case kTransfer: return "a requested leadership transfer";
     case kJoin: return "a join";
@@ -103,6 +103,7 @@ class ControlChecker final : public ProcessChecker {
       case TraceKind::kTransferStarted: return NoteSuccessor(successors_[machine] = NodeId(event.b));
       case TraceKind::kTransferEnded: successors_.erase(machine); return;
       case TraceKind::kMembershipAppended: return NoteRemovals(machine);
+      case TraceKind::kSnapshotRequested: return NoteEffect({Action::kBeginSnapshot}, machine);
       case TraceKind::kForcedSingleVoter: return NoteEffect({Action::kForceSingleVoter}, machine);
       case TraceKind::kHandOver:
         if (event.a == std::to_underlying(node::HandOverReason::kOperator)) NoteEffect({Action::kTransfer}, machine);

@@ -44,7 +44,7 @@ pb::ForwardReply OperatorCalls::Execute(const pb::Control& control) {
   switch (control.action_case()) {
     case pb::Control::kTakeSnapshot:
       if (driver_.raft().quarantined()) return Failed(pb::FORWARD_REFUSED, "the state of this node is corrupt").reply;
-      snapshots_.Trigger();
+      if (snapshots_.Trigger()) context_.Emit({TraceKind::kSnapshotRequested, 0, 0, {}});
       return {};
     case pb::Control::kTakeFullBackup: ++backup_requests_; return {};
     case pb::Control::kTransferTo: return Transfer(NodeId(control.transfer_to()));

@@ -19,9 +19,11 @@ class Snapshots {
         receiver_(context, driver, peers, space),
         compaction_(context, driver, sender_) {}
 
-  // Flushes the state and purges the log now, for Node::TriggerSnapshot.
-  void Trigger() {
-    if (MayCompact()) compaction_.Trigger();
+  // Flushes the state and purges the log now. Returns false if the state cannot be flushed.
+  bool Trigger() {
+    if (!MayCompact()) return false;
+    compaction_.Trigger();
+    return true;
   }
 
   void OnFreeSpace(std::uint64_t free_bytes) {

@@ -122,7 +122,8 @@ HttpReply TransferReply(const AdminCall& call, NodeId from, std::optional<std::u
 void AnswerWhenDurable(const AdminCall& call, LogIndex end) {
   const node::NodeStatus status = call.server.node.status();
   if (EndOf(status.snapshot) >= end) return call.answer(JsonReply("null"));
-  if (!status.flushing || status.stopped)
+  if (status.stopped) return call.answer({503, "this node has stopped before its snapshot was known to be complete"});
+  if (!status.flushing)
     return call.answer({409, "this node cannot take a snapshot now; `databend-metactl status --check` says why"});
   Platform& platform = call.server.platform;
   platform.loop().RunAt(platform.clock().Now() + kFlushPollInterval, [call, end] { AnswerWhenDurable(call, end); });
