@@ -86,12 +86,13 @@ void ClientCall::OnField(std::string_view name, std::string_view value) {
   }
 }
 
-// A server need not reset a stream that it has answered early (RFC 9113 §8.1). The client then ends the request,
-// because the stream closes, and the caller learns the status, only when both sides have ended.
 void ClientCall::OnFieldsEnd() {
-  if (status_) return EndRequest();
-  if (!over_) handler_->OnHead();
+  if (!status_ && !over_) handler_->OnHead();
 }
+
+// A server or a proxy need not reset a stream that it has answered early (RFC 9113 §8.1). The client then ends the
+// request, because the stream closes, and the caller learns the status, only when both sides have ended.
+void ClientCall::OnEndStream() { EndRequest(); }
 
 void ClientCall::OnBody(std::string_view bytes) {
   session_.http2_.Consume(id_, bytes.size());

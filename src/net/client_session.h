@@ -74,7 +74,7 @@ class ClientCall final : private Http2Stream, public std::enable_shared_from_thi
   void OnField(std::string_view name, std::string_view value) override;
   void OnFieldsEnd() override;
   void OnBody(std::string_view bytes) override;
-  void OnEndStream() override {}
+  void OnEndStream() override;
   void OnClosed(Http2Error error) override;
   [[nodiscard]] std::size_t body_waiting() const override { return request_.size(); }
   [[nodiscard]] bool body_ends() const override { return ended_; }

@@ -22,7 +22,8 @@ std::string Literal(const std::string& name, const std::string& value) {
   return std::string{0, static_cast<char>(name.size())} + name + static_cast<char>(value.size()) + value;
 }
 
-TEST(ClientSession, EndsAnOpenCallThatTheServerHasAnsweredWithoutAReset) {
+// Returns the status of an open call that the server answers with these headers alone.
+net::Status StatusAfter(const std::string& headers) {
   constexpr char kHeaders = 1;
   constexpr char kSettings = 4;
   constexpr char kEndOfStreamAndHeaders = 5;
@@ -34,12 +35,26 @@ TEST(ClientSession, EndsAnOpenCallThatTheServerHasAnsweredWithoutAReset) {
   std::string sent;
   client.Produce(1000, sent);
 
-  const std::string trailers = Literal(":status", "200") + Literal("grpc-status", "12");
-  client.Receive(Frame(kHeaders, kEndOfStreamAndHeaders, 1, trailers), Instant());
+  client.Receive(Frame(kHeaders, kEndOfStreamAndHeaders, 1, headers), Instant());
   client.Produce(1000, sent);
+  return answer->ended() ? answer->status() : net::Status{net::Code::kOk, "the call has not ended"};
+}
 
-  ASSERT_TRUE(answer->ended());
-  EXPECT_EQ(answer->status().code, net::Code::kUnimplemented) << answer->status().text;
+TEST(ClientSession, EndsAnOpenCallThatTheServerHasAnsweredWithoutAReset) {
+  const net::Status status = StatusAfter(Literal(":status", "200") + Literal("grpc-status", "12"));
+  EXPECT_EQ(status.code, net::Code::kUnimplemented) << status.text;
+}
+
+TEST(ClientSession, MapsTheHttpStatusOfAProxyAsGrpcDoes) {
+  using enum net::Code;
+  const std::pair<std::string, net::Code> cases[] = {
+      {"400", kInternal},    {"401", kUnauthenticated}, {"403", kPermissionDenied}, {"404", kUnimplemented},
+      {"429", kUnavailable}, {"503", kUnavailable},     {"500", kUnknown}};
+  for (const auto& [http, code] : cases) {
+    const net::Status status = StatusAfter(Literal(":status", http));
+    EXPECT_EQ(status.code, code) << status.text;
+    EXPECT_TRUE(status.text.ends_with(http)) << status.text;
+  }
 }
 
 }  // namespace
