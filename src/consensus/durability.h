@@ -24,7 +24,6 @@ class Durability {
   void CoverTo(LogIndex end);
 
   [[nodiscard]] LogIndex durable_end() const { return durable_end_; }
-  [[nodiscard]] PersistSeq issued() const { return issued_; }
   [[nodiscard]] std::size_t pending_count() const { return in_flight_.size(); }
   [[nodiscard]] PersistSeq next() const { return PersistSeq(issued_.value() + 1); }
   [[nodiscard]] bool IsDurable(PersistSeq seq) const { return seq <= durable_; }

@@ -11,8 +11,6 @@ namespace metasrv {
 // How many bytes of its own proposals a leader has in its log and not committed.
 class Uncommitted {
  public:
-  [[nodiscard]] std::size_t bytes() const { return bytes_; }
-
   // Whether `bytes` more fit; what is larger than the limit fits when nothing else waits.
   [[nodiscard]] bool HasRoom(std::size_t bytes, std::size_t bytes_max) const {
     return bytes_ == 0 || bytes_ + bytes <= bytes_max;

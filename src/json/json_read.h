@@ -189,9 +189,6 @@ auto Bool(auto set) {
 inline auto String(std::string* out) {
   return [out](Cursor c) { return c.String(out); };
 }
-inline auto Bytes(std::string* out) {
-  return [out](Cursor c) { return c.Bytes(out); };
-}
 // An array, with `element` called for each value.
 auto Each(auto element) {
   return [element](Cursor c) { return c.Array(element); };

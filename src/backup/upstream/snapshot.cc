@@ -19,7 +19,6 @@ namespace metasrv::backup {
 namespace {
 
 using json::As;
-using json::Bytes;
 using json::Cursor;
 using json::Each;
 using json::Ignored;
