@@ -146,6 +146,14 @@ TEST(Upstream, ACorruptLengthThatReachesPastTheEndIsNotTakenForATornTail) {
   EXPECT_NE(ErrorOf(files), "");
 }
 
+TEST(Upstream, ACommitPointThatGoesBackIsAnErrorThatNamesTheFile) {
+  UpstreamFiles files = SmallDirectory();
+  const std::string last = LastOf(files.log);
+  files.log[last] += UpstreamRecord(2, "\x82\xa9leader_id\x82\xa4term\x01\xa7node_id\x01\xa5index\x05");
+  const std::string error = ErrorOf(files);
+  EXPECT_TRUE(error.contains(last) && error.contains("the commit point goes back")) << error;
+}
+
 TEST(Upstream, AGapBetweenLogFilesIsAnError) {
   UpstreamFiles files = SmallDirectory();
   ASSERT_GT(files.log.size(), 2U);
@@ -241,6 +249,17 @@ TEST(Upstream, ARowOfAnUnknownKeySpaceOrVersionNeedsANewerRelease) {
   EXPECT_EQ(ErrorOf(SnapshotWith("", "\x06kv--/k\x01\x00\x07\x01\x04null\x00"s)), "");
   ExpectNeedsNewerRelease(SnapshotWith("", "\x06new-/k\x01\x00\x07\x01\x04null\x00"s), "`new-/k`");
   ExpectNeedsNewerRelease(SnapshotWith("", "\x06kv--/k\x01\x00\x07\x02\x04null\x00"s), "unknown version 2");
+}
+
+TEST(Upstream, ASnapshotWithCompressedBlocksIsRefusedWithTheWayToConvertIt) {
+  using namespace std::string_literals;
+  UpstreamFiles files = SmallDirectory();
+  std::string& snapshot = files.snapshots.begin()->second;
+  // The head of a block is its name and version with a checksum, which a record of the log has too.
+  const std::string head = UpstreamRecord(0x626c6b00, std::string(11, '\0') + '\2');
+  snapshot.replace(snapshot.find("blk\0"s), head.size(), head);
+  const std::string error = ErrorOf(files);
+  EXPECT_TRUE(error.contains("blocks of version 2") && error.contains("import the backup here")) << error;
 }
 
 TEST(StreamOffsetOfLogFile, ParsesOnlyLogFileNames) {

@@ -67,6 +67,11 @@ class BadRequests(ClusterTest):
                 send(connection, path, b"", field(1, bytes(2 << 20)) + field(2, field(2, b"root")))
                 self.assertIsNone(connection.first_message(), method)
 
+    def test_reflection_is_asked_for_the_extensions_of_an_unknown_type(self):
+        with http2.Connection(self.server.grpc) as connection:
+            send(connection, "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo", b"", field(6, b"meta.Nothing"))
+            self.assertIn(b"not found: meta.Nothing", connection.first_message())
+
     def test_a_message_is_compressed(self):
         self.assertEqual(UNIMPLEMENTED, self.status("KvList", b"", is_compressed=True)[0])
 

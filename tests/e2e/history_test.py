@@ -4,6 +4,7 @@ import json
 import os
 import re
 import shlex
+import shutil
 import unittest
 import uuid
 
@@ -159,6 +160,17 @@ class Undo(HistoryTest):
         *_, summary = self.json_rows("undo", "--query", "several", "--grpc-api-address", node.grpc_address, "--apply")
         self.assertEqual((3, 2, 1), (summary["entries"], summary["reverted"], summary["transactions"]))
         self.assertEqual(before, records_of(node))
+
+    def test_a_query_is_undone_from_a_directory_that_has_the_whole_log(self):
+        node = self.node(1, single=True, template=archives.template(url=self.url, upload_interval="100ms"))
+        self.start_all()
+        node.put("app/kept", "1")
+        self.transact(delete("app/kept"), query_id="wrong")
+        node.stop()
+        copy = shutil.copytree(node.raft_dir, self.path("copy"))
+        node.start().wait_ready()
+        done = metactl("undo", "--query", "wrong", "--raft-dir", copy, "--temp-dir", self.directory, "--endpoints", node.grpc_address, "--apply")
+        self.assertEqual((0, b"1"), (done.returncode, node.get("app/kept")), done.stderr)
 
     def test_another_cluster_is_refused(self):
         self.start_from_backup(1)

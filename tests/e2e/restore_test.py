@@ -4,7 +4,7 @@ import json
 import shutil
 import unittest
 
-from harness import V003, V004, ClusterTest, free_port, keys_of, metactl, read, wait_for
+from harness import V003, V004, ClusterTest, free_port, keys_of, metactl, read, wait_for, write
 
 
 class Restore(ClusterTest):
@@ -42,6 +42,15 @@ class Restore(ClusterTest):
             self.assertEqual(b"x", node.get("after/restore"))
         wait_for("every node to export the same state",
                  lambda: len({json.dumps(sorted(keys_of(node.export()).items()), default=str) for node in nodes}) == 1)
+
+    def test_a_record_that_comes_again_out_of_order_is_refused(self):
+        lines = read(V004).splitlines(keepends=True)
+        first, *_, last = [line for line in lines if '{"GenericKV"' in line]
+        write(self.path("twice"), "".join(lines).replace(last, last + first))
+        members = "--initial-cluster=1=localhost:1", "--initial-cluster=2=localhost:2"
+        for command in (("restore", "--raft-dir-root", self.path("restored"), *members), ("history", "--prefix", "_", "--temp-dir", self.directory)):
+            done = metactl(*command, "--db", self.path("twice"))
+            self.assertEqual((1, True), (done.returncode, "duplicate" in done.stderr), done.stderr)
 
     def test_a_restore_warns_of_shared_table_files_only_at_new_addresses(self):
         node = self.node(1, single=True).start("--backup-url", self.path("archive")).wait_ready()

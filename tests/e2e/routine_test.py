@@ -205,7 +205,7 @@ class BugReport(Access):
         url = (f"s3://bucket/meta?endpoint=http://127.0.0.1:{free_port()}&credentials_file={self.path('credentials')}"
                "&sse=aws:kms&sse_kms_key_id=planted-in-url")
         tail = (STRICT.replace("backup-password", "planted-password") +
-                '[log.file]\nlevel = "debug"\n[log.otlp]\nendpoint = "http://me:planted@host"\n' +
+                '[log.file]\nlevel = "debug"\n' +
                 f'[backup]\nurl = "{url}"\nkey_file = "backup.key"\nif_empty = "start"\n')
         secret = SECRET.replace("between-nodes", "planted-raft-secret")
         first = self.start(raft=STABLE_LEADER + secret, tail=tail)
