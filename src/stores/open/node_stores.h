@@ -84,7 +84,6 @@ class NodeStores {
   // Removes the stored verdict in the background. A failure is only logged as a warning.
   void EndVerdict();
 
-  [[nodiscard]] const std::string& raft_dir() const { return raft_dir_; }
   // BeginReplacement starts new content next to the running node's, and discards any earlier replacement. It and
   // DropReplacement block, and must be called off the event loop, one at a time. Errors: those of NewContent::Begin.
   [[nodiscard]] io::Result<NewContent*> BeginReplacement(const Backend& backend);
