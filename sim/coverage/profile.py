@@ -20,6 +20,7 @@ class Function:
     first: int
     last: int
     seeds: int = 0  # the number of seeds that call the function
+    symbols: set[str] = dataclasses.field(default_factory=set)  # its names in a profile, without those of its lambdas
     lines: dict[int, bool] = dataclasses.field(default_factory=dict)  # whether a seed executes the line
     branches: dict[tuple[int, ...], bool] = dataclasses.field(default_factory=dict)
 
@@ -42,13 +43,15 @@ def outermost_functions(exported: list[dict[str, Any]]) -> dict[str, list[Functi
     """Returns the functions of each file. `exported` is from the profile that counts seeds; a template gets its highest count."""
     symbols = "\n".join(record["name"].rpartition(":")[2] for record in exported)
     names = subprocess.run(["llvm-cxxfilt-22"], input=symbols, capture_output=True, text=True, check=True).stdout.splitlines()
-    spans = sorted((record["filenames"][0], record["regions"][0][0], -record["regions"][0][2], -record["count"], len(name), name)
+    spans = sorted((record["filenames"][0], record["regions"][0][0], -record["regions"][0][2], -record["count"], len(name), name, record["name"])
                    for record, name in zip(exported, names, strict=True))
     files: dict[str, list[Function]] = {}
-    for path, first, last, seeds, _, name in spans:
+    for path, first, last, seeds, _, name, symbol in spans:
         functions = files.setdefault(relative(path), [])
         if not functions or first > functions[-1].last:
             functions.append(Function(relative(path), short_name(name), first, -last, -seeds))
+        if (first, -last) == (functions[-1].first, functions[-1].last):
+            functions[-1].symbols.add(symbol)
     return files
 
 

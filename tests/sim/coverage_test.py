@@ -7,10 +7,10 @@ import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT))
-from sim.coverage import scope, unreached  # noqa: E402
+from sim.coverage import named_tests, scope, unreached  # noqa: E402
 from sim.mutants import sample  # noqa: E402
 
-EXCUSES = '[rare]\nreason = "It is rare."\ntest = "{test}"\n[rare.code]\n"sm/a.cc" = {{ "Apply" = 2 }}\n'
+EXCUSES = '[rare]\nreason = "It is rare."\n{proof}\n[rare.code]\n"sm/a.cc" = {{ "Apply" = 2 }}\n'
 CODE = '''int Count(int limit) {
   int count = 0;
   if (count < limit) Log("a < b");
@@ -25,9 +25,15 @@ std::string ToString(int value) {
 '''
 
 
-def problems(*functions, test="tests/sim"):
+def problems(*functions):
     found = [types.SimpleNamespace(file="src/sm/a.cc", name=name, unreached=lines) for name, lines in functions]
-    return unreached.problems(found, unreached.load(EXCUSES.format(test=test)))
+    return unreached.problems(found, unreached.load(EXCUSES.format(proof='tests = ["a"]')))
+
+
+def untested(proof, has_passed=True, **executed):
+    found = [types.SimpleNamespace(file="src/sm/a.cc", name=name, symbols={f"_Z{name}"}) for name in ("Apply", "Undo")]
+    outcomes = {test: named_tests.Outcome(has_passed, {symbol}) for test, symbol in executed.items()}
+    return unreached.untested(found, unreached.load(EXCUSES.format(proof=proof)), outcomes)
 
 
 class Unreached(unittest.TestCase):
@@ -39,13 +45,21 @@ class Unreached(unittest.TestCase):
         self.assertEqual(["src/sm/a.cc:3-5: no seed reaches 3 lines of Apply", "src/sm/a.cc:9: no seed reaches 1 lines of Undo"],
                          problems(("Apply", [3, 4, 5]), ("Undo", [9])))
 
-    def test_an_entry_needs_its_function_and_its_test(self):
+    def test_an_entry_needs_its_function(self):
         self.assertRegex(problems(("Undo", []))[0], "lists Apply, which src/sm/a.cc does not define")
-        self.assertRegex(problems(("Apply", []), test="tests/gone")[0], "tests/gone, which does not exist")
 
-    def test_every_test_of_the_real_list_exists(self):
-        excuses = unreached.load(unreached.LIST.read_text())
-        self.assertEqual([], [excuse.test for excuse in excuses.values() if not (ROOT / excuse.test).exists()])
+    def test_one_of_the_entrys_own_tests_must_pass_and_execute_the_function(self):
+        self.assertEqual([], untested('tests = ["a", "b"]', a="_ZUndo", b="_ZApply"))
+        self.assertEqual(["src/sm/a.cc: Apply is not executed by a"], untested('tests = ["a"]', a="_ZUndo", b="_ZApply"))
+        self.assertEqual(["unreached.toml names the test a, which does not pass"], untested('tests = ["a"]', has_passed=False, a="_ZApply"))
+
+    def test_an_entry_without_tests_must_say_why(self):
+        self.assertEqual([], untested('why_untested = "Only the compiler runs it."'))
+        self.assertRegex(untested("")[0], "does not say why")
+
+    def test_every_test_of_the_real_list_is_a_file(self):
+        tests = unreached.named_tests(unreached.load(unreached.LIST.read_text()))
+        self.assertEqual([], [test for test in tests if not (ROOT / test).is_file()])
 
     def test_the_scope_includes_subfolders_only_where_it_says_so(self):
         self.assertEqual("sm", scope.folder_of("src/sm/bulk/spool.cc"))
